@@ -28,7 +28,7 @@ import picocli.CommandLine.Parameters;
         name = "init",
         description = {
             "Gives the namespace an archive in an empty directory or bucket prefix, after testing the store. It turns archiving on for no stream.",
-            "If the archive's objects have been copied elsewhere, or its endpoint has changed, the command records the new location. Repeat it if it is interrupted. Exits with 7 if the archive lacks evicted segments."
+            "If the archive's objects have been copied elsewhere, or its endpoint has changed, the command records the new location. It also writes a lost object below generations/ again. Repeat it if it is interrupted. Exits with 7 if the archive lacks evicted segments."
         },
         footer = {"", "Example: daybook archive init 's3://history/daybook?region=eu-west-1'"})
 final class ArchiveInit extends ConnectedCommand {
@@ -85,8 +85,13 @@ final class ArchiveInit extends ConnectedCommand {
                 SameClusterStore store = connection.openBoundStore()) {
             NamespaceLayout layout =
                     connection.binding(namespace.root, namespace.name).resolve().join();
-            ArchiveSetup setup =
-                    new ArchiveSetup(store, layout, connection.archiveConfig(), new SecureEntropy(), connection.loop());
+            ArchiveSetup setup = new ArchiveSetup(
+                    store,
+                    layout,
+                    connection.archiveConfig(),
+                    new SecureEntropy(),
+                    connection.loop(),
+                    warning -> System.err.println("warning: " + warning));
             ArchiveSetup.Mode mode = replace
                     ? ArchiveSetup.Mode.REPLACE
                     : takeOver ? ArchiveSetup.Mode.TAKE_OVER : ArchiveSetup.Mode.KEEP;
@@ -95,7 +100,14 @@ final class ArchiveInit extends ConnectedCommand {
             if (dryRun) {
                 System.err.printf(
                         "would %s the archive at %s%n",
-                        change.next().getArchiveId().equals(change.current().getArchiveId()) ? "use" : "set up", uri);
+                        change.generationLost()
+                                ? "repair"
+                                : change.next()
+                                                .getArchiveId()
+                                                .equals(change.current().getArchiveId())
+                                        ? "use"
+                                        : "set up",
+                        uri);
                 return report(layout, change, change.unreadable());
             }
             if (missing) {

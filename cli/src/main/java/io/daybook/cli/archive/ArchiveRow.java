@@ -15,6 +15,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param uncopiedBytes the size of the segments without a copy, including {@code openBytes}
  * @param openBytes the size of the open segment if it has records; null if its bookies do not respond
+ * @param exposureSeconds the age of the oldest record that is not in the archive, or 0; null if archiving is off, or
+ *     the record cannot be read
  */
 record ArchiveRow(
         String stream,
@@ -25,15 +27,16 @@ record ArchiveRow(
         @Nullable Long evictedBytes,
         @Nullable Long uncopiedBytes,
         @Nullable Long openBytes,
+        @Nullable Long exposureSeconds,
         @Nullable String failure) {
     static final Comparator<ArchiveRow> BY_NAME =
             Comparator.comparing(ArchiveRow::stream).thenComparing(ArchiveRow::id);
 
-    static ArchiveRow of(StreamMetadata stream, @Nullable Long openBytes) {
+    static ArchiveRow of(StreamMetadata stream, @Nullable Long openBytes, @Nullable Long exposureSeconds) {
         ArchiveStatus status = ArchiveState.describe(stream);
         String id = stream.id().toString();
         return status == null
-                ? new ArchiveRow(stream.name(), id, state(stream), null, null, null, null, null, null)
+                ? new ArchiveRow(stream.name(), id, state(stream), null, null, null, null, null, null, null)
                 : new ArchiveRow(
                         stream.name(),
                         id,
@@ -43,11 +46,13 @@ record ArchiveRow(
                         status.evictedBytes(),
                         status.uncopiedBytes() + (openBytes == null ? 0 : openBytes),
                         openBytes,
+                        exposureSeconds,
                         status.failure());
     }
 
     static ArchiveRow unreadable(StreamId id, StreamException failure) {
-        return new ArchiveRow("?", id.toString(), "unreadable", null, null, null, null, null, failure.getMessage());
+        return new ArchiveRow(
+                "?", id.toString(), "unreadable", null, null, null, null, null, null, failure.getMessage());
     }
 
     private static String state(StreamMetadata stream) {

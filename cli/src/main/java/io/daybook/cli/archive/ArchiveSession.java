@@ -1,5 +1,6 @@
 package io.daybook.cli.archive;
 
+import io.daybook.backup.archive.PlannedMove;
 import io.daybook.base.error.DaybookException;
 import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Futures;
@@ -17,12 +18,16 @@ import io.daybook.cli.support.ExitCode;
 import io.daybook.ledger.LedgerClient;
 import io.daybook.ledger.metadata.SameClusterStore;
 import io.daybook.ledger.metadata.Versioned;
+import io.daybook.namespace.Namespace;
 import io.daybook.namespace.StreamName;
 import io.daybook.namespace.metadata.NamespaceFeatures;
 import io.daybook.namespace.metadata.NamespaceLayout;
 import io.daybook.namespace.metadata.RestoreGuard;
 import io.daybook.namespace.metadata.StreamDirectory;
 import io.daybook.namespace.metadata.StreamNodes;
+import io.daybook.namespace.retention.NamespaceObject;
+import io.daybook.namespace.summary.StreamSummary;
+import io.daybook.proxy.kafka.group.StoredGroups;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamId;
 import io.daybook.stream.archive.Archive;
@@ -32,6 +37,7 @@ import io.daybook.stream.metadata.StreamFeature;
 import io.daybook.stream.metadata.StreamMetadata;
 import io.daybook.stream.metadata.StreamMetadataHandle;
 import io.daybook.stream.metadata.TopicMetadata;
+import io.daybook.stream.metadata.proto.NamespacePolicy;
 import io.daybook.stream.reader.TailQuery;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -39,6 +45,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletionException;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
@@ -162,8 +169,8 @@ final class ArchiveSession implements AutoCloseable {
         }
     }
 
-    /** Describes streams, and asks the bookies for the sizes of their open segments. */
-    List<ArchiveRow> rows(List<StreamMetadata> described) {
+    /** Describes streams, and asks the bookies for their open segments and their oldest records outside the archive. */
+    List<ArchiveRow> rows(List<StreamMetadata> described, Namespace opened) {
         Map<StreamId, Long> openBytes = new HashMap<>();
         List<StreamId> open = new ArrayList<>();
         for (StreamMetadata stream : described) {
@@ -192,9 +199,63 @@ final class ArchiveSession implements AutoCloseable {
                     "warning: uncopiedBytes omits %d open segments whose bookies do not respond; see 'daybook cluster status'%n",
                     described.size() - openBytes.size());
         }
+        Map<StreamId, Long> exposures = exposures(described, openBytes, opened);
         return described.stream()
-                .map(stream -> ArchiveRow.of(stream, openBytes.get(stream.id())))
+                .map(stream -> ArchiveRow.of(stream, openBytes.get(stream.id()), exposures.get(stream.id())))
                 .toList();
+    }
+
+    /** Finds the age of each stream's oldest record outside the archive, in seconds. Omits those that are unknown. */
+    private Map<StreamId, Long> exposures(
+            List<StreamMetadata> described, Map<StreamId, Long> openBytes, Namespace opened) {
+        Map<StreamId, Long> seconds = new HashMap<>();
+        List<StreamMetadata> exposed = new ArrayList<>();
+        for (StreamMetadata stream : described) {
+            Long open = openBytes.get(stream.id());
+            if (stream.config().archive().enabled() && stream.state() != StreamMetadata.LifeState.DELETING) {
+                if (ArchiveState.archivedOffset(stream) < stream.endOfEnded() || (open != null && open > 0)) {
+                    exposed.add(stream);
+                } else if (open != null) {
+                    seconds.put(stream.id(), 0L);
+                }
+            }
+        }
+        Deadline deadline = Deadline.after(loop.clock(), METADATA_TIMEOUT);
+        await(() -> Async.forEachWhile(
+                loop,
+                exposed,
+                PARALLELISM,
+                () -> !deadline.expired(loop.clock()),
+                stream -> loop.<OptionalLong>adopt(opened.find(stream.id())
+                                .thenCompose(found ->
+                                        StreamSummary.readTimestamp(found, ArchiveState.archivedOffset(stream))))
+                        .thenAccept(oldest -> oldest.ifPresent(millis -> seconds.put(
+                                stream.id(), Math.max(0, loop.clock().millis() - millis) / 1_000)))
+                        .recover(StreamException.class, reportedBelow -> null)));
+        long unknown = exposed.stream()
+                .filter(stream -> !seconds.containsKey(stream.id()))
+                .count();
+        if (unknown > 0) {
+            System.err.printf(
+                    "warning: the exposure of %d streams is unknown, because their records cannot be read in time; see 'daybook cluster status'%n",
+                    unknown);
+        }
+        return seconds;
+    }
+
+    NamespacePolicy policy() {
+        return await(features::currentPolicy);
+    }
+
+    /** Writes the defaults, access rules and group offsets to the archive now. */
+    void updateNamespaceObject(Namespace opened) {
+        NamespacePolicy policy = policy();
+        await(() -> new NamespaceObject(store, layout, archive(), new StoredGroups(opened, loop))
+                .update(policy, () -> true));
+    }
+
+    PlannedMove move(Namespace opened) {
+        return new PlannedMove(store, layout, archive(), new StoredGroups(opened, loop));
     }
 
     /** An open segment without records has only markers, which are never copied. */

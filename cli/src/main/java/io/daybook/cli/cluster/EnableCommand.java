@@ -36,7 +36,7 @@ final class EnableCommand extends ConnectedCommand {
     @Parameters(
             paramLabel = "FEATURE",
             description =
-                    "merge: merge small adjacent segments into one ledger; kafka-batches: keep the compression of Kafka producers in new topics; compaction: allow key compaction, and apply it to topics that get cleanup.policy=compact from now on; archive: allow 'archive init', and segments that are stored in the archive")
+                    "merge: merge small adjacent segments into one ledger; kafka-batches: keep the compression of Kafka producers in new topics; compaction: allow key compaction, and apply it to topics that get cleanup.policy=compact from now on; archive: allow 'archive init', and segments that are stored in the archive; full-eviction: also evict the newest closed segment of a stream, after which a writer of an earlier release needs access to the archive")
     private String label = "";
 
     @Option(

@@ -110,7 +110,7 @@ final class JanitorCommand implements Callable<Integer> {
                         connection.loop());
                 AdminServer admin = openAdmin(settings, metrics, scan)) {
             janitor.start(settings.rewrite());
-            janitor.archiveNamespace(new StoredGroups(streams, connection.loop()));
+            janitor.archiveNamespace(new StoredGroups(streams, connection.loop()), streams);
             scan.start();
             System.err.printf(
                     "running a janitor for the streams of %s; its metrics are at %s://%s/metrics%n",

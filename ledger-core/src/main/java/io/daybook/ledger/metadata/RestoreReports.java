@@ -47,6 +47,11 @@ public final class RestoreReports {
         return store.watch(parent, changed, loop);
     }
 
+    /** Stops garbage collection in the whole cluster. */
+    public Promise<Void> stopCollection(Loop loop) {
+        return writes.ensure(parent, loop);
+    }
+
     /** Stops garbage collection in the whole cluster, and creates an incomplete report for {@code bookie}. */
     public Promise<Void> stopCollection(BookieId bookie, Loop loop) {
         return writes.ensure(parent, loop)

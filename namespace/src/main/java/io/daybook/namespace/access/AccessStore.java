@@ -1,6 +1,7 @@
 package io.daybook.namespace.access;
 
 import com.google.protobuf.ByteString;
+import io.daybook.base.Internal;
 import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Backoff;
 import io.daybook.base.exec.Loop;
@@ -18,9 +19,12 @@ import io.daybook.namespace.metadata.NodeContent;
 import io.daybook.stream.StreamException.Outcome;
 import io.daybook.stream.metadata.Outages;
 import io.daybook.stream.metadata.proto.AccessRecord;
+import io.daybook.stream.metadata.proto.AccessRule;
+import io.daybook.stream.metadata.proto.Revocation;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.EnumSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
@@ -107,6 +111,27 @@ public final class AccessStore {
                     .addAllRevocations(all.stream().map(StreamRules::of).toList())
                     .addRevocations(StreamRules.of(revoked));
         });
+    }
+
+    /**
+     * Adds the rules and revocations of another cluster.
+     *
+     * @hidden
+     */
+    @Internal
+    public Promise<Void> addAll(List<AccessRule> rules, List<Revocation> revocations) {
+        return update(accessRecord -> {
+                    Set<AccessRule> allRules = new LinkedHashSet<>(accessRecord.getRulesList());
+                    allRules.addAll(rules);
+                    Set<Revocation> allRevocations = new LinkedHashSet<>(accessRecord.getRevocationsList());
+                    allRevocations.addAll(revocations);
+                    accessRecord
+                            .clearRules()
+                            .addAllRules(allRules)
+                            .clearRevocations()
+                            .addAllRevocations(allRevocations);
+                })
+                .thenRun(() -> {});
     }
 
     /**

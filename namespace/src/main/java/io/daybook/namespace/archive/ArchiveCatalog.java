@@ -4,12 +4,14 @@ import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.seam.ObjectStore;
+import io.daybook.stream.StreamConfig;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamId;
 import io.daybook.stream.archive.Archive;
 import io.daybook.stream.archive.ArchiveConfig;
 import io.daybook.stream.archive.ArchiveFormat;
 import io.daybook.stream.metadata.SegmentInfo;
+import io.daybook.stream.metadata.StreamFeature;
 import io.daybook.stream.metadata.StreamMetadata;
 import io.daybook.stream.metadata.StreamMetadataFormat;
 import io.daybook.stream.metadata.proto.ArchiveBlock;
@@ -34,6 +36,7 @@ import java.util.function.Consumer;
 import java.util.function.Predicate;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -91,18 +94,48 @@ public record ArchiveCatalog(Archive archive) {
      * close it.
      */
     public static Promise<Archive> open(String uri, ArchiveConfig config, Loop loop) {
-        ArchiveLocation.Builder location =
-                ArchiveLocation.newBuilder().setUri(uri).setReadOnly(true);
-        Archive unidentified = Archive.at(location.build(), config, loop);
+        return open(uri, config, loop, warning -> {});
+    }
+
+    /** Opens an archive, and reports to {@code onWarning} if the objects of all its generations are lost. */
+    public static Promise<Archive> open(String uri, ArchiveConfig config, Loop loop, Consumer<String> onWarning) {
+        return generations(uri, config, loop).thenApply(names -> {
+            if (names.isEmpty()) {
+                onWarning.accept(
+                        "%s lacks its object below %s, so check that the copy of the archive is complete; if its cluster still exists, run 'daybook archive init LOCATION' there"
+                                .formatted(uri, ArchiveFormat.GENERATIONS));
+            }
+            return at(uri, names.isEmpty() ? "" : names.getLast(), config, loop);
+        });
+    }
+
+    /** Lists the generations of an archive, the newest one last. Fails with NotFound if there is no archive. */
+    public static Promise<List<String>> generations(String uri, ArchiveConfig config, Loop loop) {
+        Archive unidentified = at(uri, "", config, loop);
         return Async.on(loop, unidentified::generations)
-                .whenComplete((names, failure) -> unidentified.close())
-                .thenApply(names -> {
-                    if (names.isEmpty()) {
-                        throw new StreamException.NotFound(
-                                "%s is not an archive; use the location that 'archive init' was given".formatted(uri));
-                    }
-                    return Archive.at(location.setGeneration(names.getLast()).build(), config, loop);
-                });
+                .thenCompose(names -> !names.isEmpty()
+                        ? loop.completed(names)
+                        : unidentified.hasStreams().thenApply(found -> {
+                            if (!found) {
+                                throw new StreamException.NotFound(
+                                        "%s is not an archive; use the location that 'archive init' was given"
+                                                .formatted(uri));
+                            }
+                            return names;
+                        }))
+                .whenComplete((names, failure) -> unidentified.close());
+    }
+
+    /** Returns a read-only archive in which {@code generation} is the current one. It is empty if that is unknown. */
+    public static Archive at(String uri, String generation, ArchiveConfig config, Loop loop) {
+        return Archive.at(
+                ArchiveLocation.newBuilder()
+                        .setUri(uri)
+                        .setGeneration(generation)
+                        .setReadOnly(true)
+                        .build(),
+                config,
+                loop);
     }
 
     /**
@@ -128,6 +161,78 @@ public record ArchiveCatalog(Archive archive) {
 
     public Promise<ArchiveStreamInfo> info(StreamId stream) {
         return archive.read(ArchiveFormat.infoKey(stream), ArchiveStreamInfo.parser());
+    }
+
+    /**
+     * The {@code info} of a stream, or default settings in its place.
+     *
+     * @param problem why the object cannot be read, or null if it was
+     */
+    public record Description(
+            ArchiveStreamInfo info, @Nullable String problem) {}
+
+    /** Reads the {@code info} of a stream. If it is missing or damaged, the stream gets its id as its name. */
+    public Promise<Description> describe(StreamId id) {
+        return info(id).thenApply(info -> {
+                    if (info.getStream().getStreamId() != id.value()) {
+                        throw new StreamException.Corrupt(
+                                "object %s belongs to another stream".formatted(ArchiveFormat.infoKey(id)), null);
+                    }
+                    return new Description(info, null);
+                })
+                .recover(StreamException.class, failure -> {
+                    // The stream may have been compacted.
+                    StreamMetadata assumed = StreamFeature.COMPACTION.addedTo(
+                            StreamMetadata.created(id, id.toString(), StreamConfig.DEFAULT, 0));
+                    return new Description(
+                            ArchiveStreamInfo.newBuilder()
+                                    .setStream(StreamMetadataFormat.parse(StreamMetadataFormat.encode(assumed)))
+                                    .build(),
+                            "%s; stream %s is listed by its id with default settings, and may include truncated or deleted records"
+                                    .formatted(failure.getMessage(), id));
+                });
+    }
+
+    /** Derives a stream's chain of segments from its objects. */
+    public Promise<ArchivedChain> chain(StreamId id) {
+        // A running cluster may have added a copy between the listing and the read of the info. The second listing must
+        // then have at least what the first info has promised.
+        return chain(id, Long.MAX_VALUE)
+                .thenCompose(first -> first.lacksNewestCopies()
+                        ? chain(id, first.copiedOffset())
+                        : archive.loop().completed(first));
+    }
+
+    private Promise<ArchivedChain> chain(StreamId id, long copiedOffsetMax) {
+        return copies(id, copy -> true)
+                .thenCompose(copies -> describe(id)
+                        .thenApply(described -> new ArchivedChain(
+                                metadata(described.info(), copies.valid()),
+                                described,
+                                copies,
+                                Math.min(copiedOffsetMax, described.info().getCopiedOffset()),
+                                archive.generation())));
+    }
+
+    /** Reads every {@code info}, and completes with the number of the generation that has written each readable one. */
+    public Promise<SortedMap<StreamId, Long>> infoGenerations() {
+        SortedMap<StreamId, Long> numbers = new TreeMap<>();
+        return streams()
+                .thenCompose(all -> Async.forEach(
+                        archive.loop(),
+                        all,
+                        PARALLELISM,
+                        id -> describe(id).thenAccept(described -> {
+                            if (described.problem() == null) {
+                                numbers.put(id, generationOf(described.info()));
+                            }
+                        })))
+                .thenApply(done -> numbers);
+    }
+
+    /** Returns the number of the generation that has written an {@code info}. */
+    public static long generationOf(ArchiveStreamInfo info) {
+        return Math.max(1, ArchiveFormat.generationNumber(info.getGeneration()));
     }
 
     /** Reads the indexes of the {@code wanted} copies of a stream. */
@@ -202,7 +307,7 @@ public record ArchiveCatalog(Archive archive) {
         long head = copies.stream().mapToLong(Copy::head).reduce(stream.getHead(), Math::max);
         long end = head;
         long seq = 0;
-        for (SegmentInfo segment : choose(copies, head, foreignReplacements(info))) {
+        for (SegmentInfo segment : choose(copies, info, head)) {
             if (segment.startOffset() > end) {
                 stream.addSegments(SegmentDescriptor.newBuilder()
                         .setSeq(segment.firstSeq() - 1)
@@ -213,10 +318,13 @@ public record ArchiveCatalog(Archive archive) {
                         .setMaxTimestamp(segment.startTimestamp()));
             }
             stream.addSegments(StreamMetadataFormat.descriptor(segment, SegmentDescriptor.getDefaultInstance()));
-            stream.getTailBuilder()
-                    .setTimestamp(segment.maxTimestamp())
-                    .setTxid(segment.maxTxid())
-                    .setMaxEventTime(segment.maxEventTime());
+            // A segment that was lost while it was open has no such values.
+            if (segment.state() == SegmentInfo.State.CLOSED) {
+                stream.getTailBuilder()
+                        .setTimestamp(segment.maxTimestamp())
+                        .setTxid(segment.maxTxid())
+                        .setMaxEventTime(segment.maxEventTime());
+            }
             end = segment.endOffset();
             seq = segment.seq();
         }
@@ -247,14 +355,22 @@ public record ArchiveCatalog(Archive archive) {
                 && !listed.contains(Objects.requireNonNull(copy.segment().copy()));
     }
 
-    private static List<SegmentInfo> choose(List<Copy> copies, long head, Predicate<Copy> foreign) {
-        Comparator<Copy> preference = Comparator.comparing(Copy::complete)
+    private static List<SegmentInfo> choose(List<Copy> copies, ArchiveStreamInfo info, long head) {
+        Predicate<Copy> foreign = foreignReplacements(info);
+        Stream<Copy> lost = info.getLostList().stream()
+                .map(segment ->
+                        new Copy(StreamMetadataFormat.segment(segment), info.getGeneration(), false, 0, false, 0));
+        // Consumers have passed an accepted loss, so its records must not return. Any copy is better than another loss.
+        Comparator<Copy> preference = Comparator.<Copy, Boolean>comparing(
+                        copy -> copy.segment().lossAccepted())
+                .thenComparing(copy -> copy.segment().copy() != null)
+                .thenComparing(Copy::complete)
                 .thenComparing(copy -> !foreign.test(copy))
                 .thenComparing(Copy::own)
                 .thenComparingLong(copy -> copy.segment().lineage().version())
                 .thenComparingLong(copy -> copy.segment().epoch())
                 .thenComparingLong(Copy::writtenMillis);
-        List<Copy> candidates = copies.stream()
+        List<Copy> candidates = Stream.concat(copies.stream(), lost)
                 .filter(copy -> copy.segment().endOffset() > head)
                 .sorted(preference.reversed())
                 .toList();
@@ -281,7 +397,10 @@ public record ArchiveCatalog(Archive archive) {
         long missing = Math.min(end, range.endOffset()) - from;
         for (Copy copy : replaced.values()) {
             long start = Math.max(head, copy.segment().startOffset());
-            if (start < from || copy.segment().endOffset() > range.endOffset() || (copy.own() && copy.complete())) {
+            if (start < from
+                    || copy.segment().endOffset() > range.endOffset()
+                    || (copy.own() && copy.complete())
+                    || copy.segment().lossAccepted()) {
                 return;
             }
             missing -= copy.complete() ? copy.segment().endOffset() - start : 0;

@@ -13,24 +13,30 @@ import io.daybook.namespace.metadata.NamespaceFeatures;
 import io.daybook.namespace.metadata.NamespaceLayout;
 import io.daybook.namespace.metadata.RestoreGuard;
 import io.daybook.namespace.metadata.SystemDirectory;
-import io.daybook.stream.LogRecord;
 import io.daybook.stream.StreamException;
-import io.daybook.stream.StreamWriter;
+import io.daybook.stream.StreamId;
 import io.daybook.stream.archive.Archive;
 import io.daybook.stream.archive.ArchiveConfig;
 import io.daybook.stream.archive.ArchiveFormat;
 import io.daybook.stream.metadata.StreamFeature;
 import io.daybook.stream.metadata.proto.ArchiveGeneration;
 import io.daybook.stream.metadata.proto.ArchiveLocation;
+import io.daybook.stream.metadata.proto.ArchiveRestoreRecord;
+import io.daybook.stream.metadata.proto.NamespacePolicy;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
 import java.util.Optional;
+import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.UUID;
+import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.stream.Stream;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Gives a namespace its archive, or changes its location or owner. {@link #plan} only reads. {@link #apply} deletes no
@@ -40,6 +46,8 @@ import java.util.function.Function;
  * {@link ObjectStoreException}.
  */
 public final class ArchiveSetup {
+    private static final Logger LOG = LoggerFactory.getLogger(ArchiveSetup.class);
+
     private final MetaStore store;
     private final NamespaceLayout layout;
     private final NamespaceFeatures features;
@@ -47,6 +55,7 @@ public final class ArchiveSetup {
     private final ArchiveConfig config;
     private final Entropy entropy;
     private final Loop loop;
+    private final Consumer<String> onWarning;
 
     /** What the operator permits. */
     public enum Mode {
@@ -64,11 +73,33 @@ public final class ArchiveSetup {
      * @param current the default instance if the namespace has no archive
      * @param writable whether this cluster may change the archive afterwards
      * @param unreadable the evicted segments that the next archive lacks
+     * @param generationLost whether the object of the current generation has disappeared from the archive
      */
     public record Change(
-            ArchiveLocation current, ArchiveLocation next, boolean writable, SortedSet<String> unreadable) {}
+            ArchiveLocation current,
+            ArchiveLocation next,
+            boolean writable,
+            SortedSet<String> unreadable,
+            boolean generationLost) {
+        Change(ArchiveLocation current, ArchiveLocation next, boolean writable, SortedSet<String> unreadable) {
+            this(current, next, writable, unreadable, false);
+        }
+    }
 
+    /** Creates a setup that logs its warnings. */
     public ArchiveSetup(MetaStore store, NamespaceLayout layout, ArchiveConfig config, Entropy entropy, Loop loop) {
+        this(store, layout, config, entropy, loop, LOG::warn);
+    }
+
+    /** @param onWarning is called on the loop */
+    public ArchiveSetup(
+            MetaStore store,
+            NamespaceLayout layout,
+            ArchiveConfig config,
+            Entropy entropy,
+            Loop loop,
+            Consumer<String> onWarning) {
+        this.onWarning = onWarning;
         this.store = store;
         this.layout = layout;
         this.features = new NamespaceFeatures(store, layout, loop);
@@ -81,8 +112,9 @@ public final class ArchiveSetup {
     /** Creates the archive without bookies, and so without a {@link LocationLog}. Only later backups then find it. */
     public Promise<ArchiveLocation> init(String uri) {
         return plan(uri, Mode.KEEP)
-                .thenCompose(change -> probe(change)
-                        .thenCompose(done -> commit(change, record -> loop.completed(null)))
+                .thenCompose(change -> prepare(change)
+                        .thenCompose(done -> features.setArchiveLocation(change.current(), change.next()))
+                        .thenCompose(stored -> adaptStreams(change, stored))
                         .thenApply(done -> change.next()));
     }
 
@@ -99,7 +131,10 @@ public final class ArchiveSetup {
                         target -> target.generations()
                                 .thenCompose(names -> names.contains(current.getGeneration())
                                         ? planSame(current, uri, names, mode)
-                                        : planOther(current, target, uri, names, mode))));
+                                        : lacksOnlyGeneration(current, uri, names)
+                                                .thenCompose(lost -> lost
+                                                        ? planRepair(current, mode)
+                                                        : planOther(current, target, uri, names, mode)))));
     }
 
     /** Plans as {@link #plan} does, for a location that the caller has yet to create. */
@@ -109,9 +144,27 @@ public final class ArchiveSetup {
     }
 
     private Promise<Change> checked(Mode mode, Function<ArchiveLocation, Promise<Change>> planner) {
-        return Async.on(loop, features::archiveLocation)
+        return Async.on(loop, features::currentPolicy)
+                .thenApply(policy -> {
+                    checkRestore(policy.getRestore(), mode);
+                    return policy.getArchive();
+                })
                 .thenCompose(current -> checkSupport().thenCompose(done -> planner.apply(current)))
                 .thenCompose(change -> checkCopies(change, mode).thenApply(done -> change));
+    }
+
+    private static void checkRestore(ArchiveRestoreRecord restore, Mode mode) {
+        if (restore.getPhase() == ArchiveRestoreRecord.Phase.FILLING) {
+            throw new StreamException.Invalid(
+                    "the restore from the archive %s has not finished; repeat its command first"
+                            .formatted(restore.getLocation().getUri()));
+        }
+        if (restore.getPhase() == ArchiveRestoreRecord.Phase.FINISHED
+                && restore.getMode() == ArchiveRestoreRecord.Mode.REHEARSAL
+                && mode != Mode.KEEP) {
+            throw new StreamException.Invalid(
+                    "this namespace was restored with --read-only, and never changes an archive; to take the archive over, run 'daybook archive restore LOCATION --yes' in a new cluster");
+        }
     }
 
     private Promise<Void> checkSupport() {
@@ -137,6 +190,59 @@ public final class ArchiveSetup {
                 .thenApply(unreadable -> mode == Mode.TAKE_OVER
                         ? new Change(current, takenOver(moved, generations), true, unreadable)
                         : new Change(current, moved, newest && !current.getReadOnly(), unreadable));
+    }
+
+    /**
+     * Finds out whether the store at the current location is the namespace's archive, although it lacks the
+     * generation. Stream ids are random, so the {@code info} of one of the namespace's streams proves that.
+     */
+    private Promise<Boolean> lacksOnlyGeneration(ArchiveLocation current, String uri, List<String> generations) {
+        if (!uri.equals(current.getUri())
+                || current.getReadOnly()
+                || ArchiveFormat.isSuperseded(current.getGeneration(), generations)) {
+            return loop.completed(false);
+        }
+        long own = ArchiveFormat.generationNumber(current.getGeneration());
+        return with(
+                current.toBuilder().clearGeneration().build(),
+                archive -> archive.hasStreams()
+                        .thenCompose(found -> found
+                                ? new ArchiveCatalog(archive).infoGenerations().thenCompose(infos -> {
+                                    long newest = infos.values().stream().reduce(0L, Math::max);
+                                    // The object of a later generation may be lost too. With that of an earlier one,
+                                    // the store
+                                    // may be a replica from before the last takeover.
+                                    return newest > own || (newest < own && !generations.isEmpty())
+                                            ? loop.completed(false)
+                                            : hasAnyOf(infos.keySet());
+                                })
+                                : firstOtherKey(archive, current)
+                                        .thenCombine(
+                                                copies.unreadableIn(null),
+                                                (key, unreadable) -> key.equals(Optional.of(ArchiveFormat.NAMESPACE))
+                                                        && generations.isEmpty()
+                                                        && unreadable.isEmpty())));
+    }
+
+    private Promise<Boolean> hasAnyOf(Set<StreamId> streams) {
+        List<StreamId> found = new ArrayList<>();
+        return Async.forEachWhile(
+                        loop,
+                        streams,
+                        1,
+                        found::isEmpty,
+                        id -> store.get(layout.stream(id), loop).thenAccept(node -> {
+                            if (node != null) {
+                                found.add(id);
+                            }
+                        }))
+                .thenApply(done -> !found.isEmpty());
+    }
+
+    private Promise<Change> planRepair(ArchiveLocation current, Mode mode) {
+        ArchiveLocation next = mode == Mode.TAKE_OVER ? takenOver(current, List.of(current.getGeneration())) : current;
+        return with(current.toBuilder().clearGeneration().build(), copies::unreadableIn)
+                .thenApply(unreadable -> new Change(current, next, true, unreadable, true));
     }
 
     private Promise<Change> planOther(
@@ -288,61 +394,90 @@ public final class ArchiveSetup {
      * @param namespace a direct connection, through which the {@link LocationLog} is written
      */
     public Promise<SortedSet<String>> apply(Change change, Namespace namespace) {
-        return Async.on(loop, () -> probe(change))
-                .thenCompose(done -> new RestoreGuard(store).isReconciling(loop))
-                // An unfinished restore permits no new system stream, but needs the location.
+        // A restore reads on from the location in its backup, which may have been set without the log.
+        List<ArchiveLocation> locations = Stream.of(change.current(), change.next())
+                .filter(location -> !location.getUri().isEmpty())
+                .toList();
+        return Async.on(loop, () -> prepare(change))
+                .thenCompose(done -> mayLog())
+                .thenCompose(possible ->
+                        possible ? tryToLog(LocationLog.announce(locations, namespace, loop)) : loop.completed(false))
+                .thenCompose(announced -> features.changePolicy(policy -> {
+                            if (policy.getArchive().equals(change.current())) {
+                                policy.setArchive(change.next());
+                            }
+                            (announced ? List.<ArchiveLocation>of() : locations)
+                                    .forEach(each -> addUnlogged(policy, each));
+                            // Another command may have won, and its location must be confirmed after this one's intent.
+                            addUnlogged(policy, policy.getArchive());
+                        })
+                        .thenCompose(stored -> (announced
+                                        ? tryToLog(LocationLog.catchUp(features, namespace, loop))
+                                        : loop.completed(false))
+                                .thenApply(logged -> {
+                                    if (!logged) {
+                                        onWarning.accept(LocationLog.UNLOGGED);
+                                    }
+                                    return stored.getArchive();
+                                })))
+                .thenCompose(stored -> adaptStreams(change, stored));
+    }
+
+    private static void addUnlogged(NamespacePolicy.Builder policy, ArchiveLocation location) {
+        if (!policy.getUnloggedLocationsList().contains(location)) {
+            policy.addUnloggedLocations(location);
+        }
+    }
+
+    /** An unfinished restore permits no new system stream, but needs the location. */
+    private Promise<Boolean> mayLog() {
+        return new RestoreGuard(store)
+                .isReconciling(loop)
                 .thenCompose(reconciling -> reconciling
                         ? SystemDirectory.find(store, layout, LocationLog.STREAM, loop)
                                 .thenApply(Objects::nonNull)
-                        : loop.completed(true))
-                .thenCompose(logged ->
-                        logged ? commitLogged(change, namespace) : commit(change, record -> loop.completed(null)));
+                        : loop.completed(true));
     }
 
-    private Promise<SortedSet<String>> commitLogged(Change change, Namespace namespace) {
-        return loop.<StreamWriter>adopt(LocationLog.openWriter(namespace))
-                .thenCompose(log -> commit(
-                                change, record -> loop.adopt(log.append(record)).thenRun(() -> {}))
-                        .recoverWith(
-                                Exception.class,
-                                failure -> loop.adopt(log.close())
-                                        .recoverWith(Exception.class, second -> {
-                                            if (second != failure) {
-                                                failure.addSuppressed(second);
-                                            }
-                                            return loop.failed(failure);
-                                        })
-                                        .thenCompose(closed -> loop.failed(failure)))
-                        .thenCompose(unreadable -> loop.adopt(log.close()).thenApply(closed -> unreadable)));
+    /** Completes with false if the bookies have not accepted the appends, which the janitor then repeats. */
+    private Promise<Boolean> tryToLog(Promise<Void> appends) {
+        return appends.thenApply(done -> true).recover(StreamException.class, failure -> {
+            onWarning.accept(
+                    "cannot append to the system stream %s: %s".formatted(LocationLog.STREAM, failure.getMessage()));
+            return false;
+        });
     }
 
-    private Promise<Void> probe(Change change) {
-        return change.writable() ? StoreProbe.run(change.next().getUri(), config, entropy, loop) : loop.completed(null);
-    }
-
-    private Promise<SortedSet<String>> commit(Change change, Function<LogRecord, Promise<Void>> log) {
+    private Promise<Void> prepare(Change change) {
         ArchiveLocation next = change.next();
-        return with(
-                next,
-                archive -> (next.getGeneration().equals(change.current().getGeneration())
-                                ? loop.<Void>completed(null)
-                                : writeGeneration(archive, next))
-                        // A restore reads on from the location in its backup, which may have been set without the log.
-                        .thenCompose(done -> change.current().getUri().isEmpty()
-                                ? loop.<Void>completed(null)
-                                : log.apply(LocationLog.intended(change.current())))
-                        .thenCompose(done -> log.apply(LocationLog.intended(next)))
-                        .thenCompose(done -> features.setArchiveLocation(change.current(), next))
-                        .thenCompose(stored -> log.apply(LocationLog.confirmed(stored))
-                                .thenRun(() -> {
-                                    if (!stored.equals(next)) {
-                                        throw StreamException.Invalid.ofConcurrentChange(
-                                                "another command has just set the archive to %s; run this one again if it is still needed"
-                                                        .formatted(stored.getUri()));
-                                    }
-                                }))
-                        // The workers have used the previous store until now.
-                        .thenCompose(done -> copies.adaptTo(archive, next)));
+        if (change.generationLost()
+                || !next.getGeneration().equals(change.current().getGeneration())) {
+            return claim(next);
+        }
+        return change.writable() ? probe(next) : loop.completed(null);
+    }
+
+    /**
+     * Tests the store, and writes the generation of {@code location}, which stops the clusters of earlier ones from
+     * changing the archive. Fails with Invalid if there is another generation with the same or a higher number.
+     */
+    public Promise<Void> claim(ArchiveLocation location) {
+        return Async.on(loop, () -> probe(location))
+                .thenCompose(done -> with(location, archive -> writeGeneration(archive, location)));
+    }
+
+    private Promise<Void> probe(ArchiveLocation location) {
+        return StoreProbe.run(location.getUri(), config, entropy, loop);
+    }
+
+    /** The workers have used the previous store until now. */
+    private Promise<SortedSet<String>> adaptStreams(Change change, ArchiveLocation stored) {
+        if (!stored.equals(change.next())) {
+            throw StreamException.Invalid.ofConcurrentChange(
+                    "another command has just set the archive to %s; run this one again if it is still needed"
+                            .formatted(stored.getUri()));
+        }
+        return with(stored, archive -> copies.adaptTo(archive, stored));
     }
 
     /** A generation that has lost to that of another cluster is removed, because it would stop the winner too. */

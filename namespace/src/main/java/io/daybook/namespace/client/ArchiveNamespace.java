@@ -6,6 +6,7 @@ import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import io.daybook.namespace.Namespace;
 import io.daybook.namespace.archive.ArchiveCatalog;
+import io.daybook.namespace.archive.ArchivedChain;
 import io.daybook.stream.LogStream;
 import io.daybook.stream.ReaderOptions;
 import io.daybook.stream.StartPosition;
@@ -18,10 +19,7 @@ import io.daybook.stream.StreamWriter;
 import io.daybook.stream.WriterOptions;
 import io.daybook.stream.archive.Archive;
 import io.daybook.stream.archive.ArchiveFormat;
-import io.daybook.stream.metadata.SegmentInfo;
-import io.daybook.stream.metadata.StreamFeature;
 import io.daybook.stream.metadata.StreamMetadata;
-import io.daybook.stream.metadata.StreamMetadataFormat;
 import io.daybook.stream.metadata.proto.ArchiveStreamInfo;
 import io.daybook.stream.metadata.proto.StreamRecord;
 import io.daybook.stream.metadata.proto.StreamState;
@@ -29,13 +27,10 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
-import java.util.Optional;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
-import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -131,26 +126,12 @@ public final class ArchiveNamespace implements Namespace {
     }
 
     private Promise<ArchiveStreamInfo> readInfo(StreamId id) {
-        return catalog.info(id)
-                .thenApply(info -> {
-                    if (info.getStream().getStreamId() != id.value()) {
-                        throw new StreamException.Corrupt(
-                                "object %s belongs to another stream".formatted(ArchiveFormat.infoKey(id)), null);
-                    }
-                    return info;
-                })
-                .recover(StreamException.class, failure -> {
-                    unnamed.put(
-                            id,
-                            "%s; stream %s is listed by its id with default settings, and may include truncated or deleted records"
-                                    .formatted(failure.getMessage(), id));
-                    // The stream may have been compacted.
-                    StreamMetadata assumed = StreamFeature.COMPACTION.addedTo(
-                            StreamMetadata.created(id, id.toString(), StreamConfig.DEFAULT, 0));
-                    return ArchiveStreamInfo.newBuilder()
-                            .setStream(StreamMetadataFormat.parse(StreamMetadataFormat.encode(assumed)))
-                            .build();
-                });
+        return catalog.describe(id).thenApply(described -> {
+            if (described.problem() != null) {
+                unnamed.put(id, described.problem());
+            }
+            return described.info();
+        });
     }
 
     @Override
@@ -195,78 +176,26 @@ public final class ArchiveNamespace implements Namespace {
     }
 
     private Promise<LogStream> load(StreamId id) {
-        return catalog.copies(id, copy -> true)
-                .thenCompose(copies -> readInfo(id).thenApply(info -> {
-                    StreamMetadata stream = ArchiveCatalog.metadata(info, copies.valid());
-                    reportProblems(stream, info.getStream(), copies);
-                    reportForeignReplacements(stream, info, copies.valid());
-                    return new ArchivedStream(stream, info.getCursorsMap(), catalog.archive());
-                }));
+        return catalog.chain(id).thenApply(chain -> {
+            chain.problems().forEach(onProblem);
+            reportMissingRecords(chain);
+            chain.warnings().forEach(onWarning);
+            return new ArchivedStream(chain.stream(), chain.info().getCursorsMap(), catalog.archive());
+        });
     }
 
-    private void reportProblems(StreamMetadata stream, StreamRecord info, ArchiveCatalog.Copies copies) {
-        Optional.ofNullable(unnamed.get(stream.id())).ifPresent(onProblem);
+    /** Reports the records that a reader misses although no object is missing. */
+    private void reportMissingRecords(ArchivedChain chain) {
+        StreamMetadata stream = chain.stream();
         Consumer<String> report = problem -> onProblem.accept("stream %s: %s".formatted(stream.name(), problem));
-        copies.damaged().values().forEach(damage -> report.accept(damage + "; its records may be missing"));
-        copies.problems(stream.segments()).values().forEach(report);
-        copies.valid().stream()
-                .filter(copy -> !copy.complete())
-                .map(ArchiveCatalog.Copy::segment)
-                .filter(newer -> replacesChosen(newer, stream))
-                .forEach(newer -> report.accept(
-                        "copy %s is incomplete, so offsets %d to %d are read from older copies, which may have compacted records and deleted keys"
-                                .formatted(newer.copy(), newer.startOffset(), newer.endOffset() - 1)));
         stream.segments().stream()
-                .filter(segment -> segment.state() == SegmentInfo.State.LOST)
-                .forEach(gap -> report.accept("the archive lacks offsets %d to %d; the next record is at offset %d"
-                        .formatted(gap.startOffset(), gap.endOffset() - 1, gap.endOffset())));
+                .filter(segment -> chain.isKnownLoss(segment) && !segment.lossAccepted())
+                .forEach(gap -> report.accept(ArchivedChain.describeGap(gap)));
+        StreamRecord info = chain.info().getStream();
         if (info.getState() == StreamState.SEALED && info.getSealedOffset() > stream.endOfEnded()) {
             report.accept("the archive lacks the last offsets, %d to %d"
                     .formatted(stream.endOfEnded(), info.getSealedOffset() - 1));
         }
-    }
-
-    private void reportForeignReplacements(
-            StreamMetadata stream, ArchiveStreamInfo info, List<ArchiveCatalog.Copy> copies) {
-        List<ArchiveCatalog.Copy> inherited = copies.stream()
-                .filter(copy -> !copy.own() && copy.segment().lineage().version() > 0)
-                .filter(copy -> isChosen(copy.segment(), stream))
-                .toList();
-        Predicate<ArchiveCatalog.Copy> foreign = ArchiveCatalog.foreignReplacements(info);
-        inherited.stream()
-                .filter(foreign)
-                .map(ArchiveCatalog.Copy::segment)
-                .forEach(copy -> onProblem.accept(
-                        "stream %s: offsets %d to %d are read from copy %s, which a replaced cluster has rewritten; records may be missing or differ"
-                                .formatted(stream.name(), copy.startOffset(), copy.endOffset() - 1, copy.copy())));
-        copies.stream()
-                .filter(foreign)
-                .map(ArchiveCatalog.Copy::segment)
-                .filter(copy -> copy.endOffset() > stream.endOfEnded())
-                .forEach(copy -> onWarning.accept(
-                        "stream %s: copy %s continues to offset %d, but is not read, because a replaced cluster has rewritten it"
-                                .formatted(stream.name(), copy.copy(), copy.endOffset() - 1)));
-        // Without a copy of the current generation, the archive has only the history of the earlier one.
-        if (!inherited.isEmpty()
-                && !unnamed.containsKey(stream.id())
-                && !info.getGeneration().equals(catalog.archive().generation())
-                && copies.stream().anyMatch(ArchiveCatalog.Copy::own)) {
-            onWarning.accept(
-                    "stream %s: its info object is older than the last takeover, so a segment that the replaced cluster has rewritten may be read; if the cluster still exists, run 'daybook archive run'"
-                            .formatted(stream.name()));
-        }
-    }
-
-    private static boolean isChosen(SegmentInfo copy, StreamMetadata stream) {
-        SegmentInfo chosen = stream.covering(copy.seq());
-        return chosen != null && Objects.equals(chosen.copy(), copy.copy());
-    }
-
-    private static boolean replacesChosen(SegmentInfo copy, StreamMetadata stream) {
-        SegmentInfo chosen = stream.covering(copy.seq());
-        return copy.lineage().compacted()
-                && chosen != null
-                && chosen.lineage().version() < copy.lineage().version();
     }
 
     @Override

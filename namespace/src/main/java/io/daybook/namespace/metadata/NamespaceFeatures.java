@@ -15,6 +15,7 @@ import io.daybook.stream.StreamOwner;
 import io.daybook.stream.metadata.StreamFeature;
 import io.daybook.stream.metadata.StreamMetadata;
 import io.daybook.stream.metadata.proto.ArchiveLocation;
+import io.daybook.stream.metadata.proto.ArchiveRestoreRecord;
 import io.daybook.stream.metadata.proto.Feature;
 import io.daybook.stream.metadata.proto.InstanceRecord;
 import io.daybook.stream.metadata.proto.NamespacePolicy;
@@ -24,6 +25,7 @@ import java.util.Map;
 import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -69,6 +71,50 @@ public final class NamespaceFeatures {
     /** Reads the policy, which may be stale. */
     public Promise<NamespacePolicy> policy() {
         return store.get(layout.config(), loop).thenApply(node -> policy(node));
+    }
+
+    /** Reads the policy linearizably. */
+    public Promise<NamespacePolicy> currentPolicy() {
+        return store.getLinearizable(layout.config(), loop).thenApply(node -> policy(node));
+    }
+
+    /**
+     * Changes the policy with compare-and-set, and completes with the result. {@code change} must be idempotent,
+     * because it is applied again after a lost response.
+     */
+    public Promise<NamespacePolicy> changePolicy(Consumer<NamespacePolicy.Builder> change) {
+        return new ConditionalWrites(store)
+                .update(
+                        layout.config(),
+                        node -> {
+                            NamespacePolicy.Builder next = policy(node).toBuilder();
+                            change.accept(next);
+                            return next.build().equals(policy(node))
+                                    ? null
+                                    : next.setFormat(1).build().toByteArray();
+                        },
+                        loop)
+                .thenCompose(done -> currentPolicy());
+    }
+
+    /** Fails with Unavailable while the namespace is moving to another cluster, or is being filled from an archive. */
+    Promise<Void> checkMayCreate(String name) {
+        return policy().thenCompose(known -> whyNoCreation(known) == null ? loop.completed(known) : currentPolicy())
+                .thenAccept(policy -> {
+                    String reason = whyNoCreation(policy);
+                    if (reason != null) {
+                        throw StreamException.Unavailable.notApplied("cannot create '%s' %s".formatted(name, reason));
+                    }
+                });
+    }
+
+    private static @Nullable String whyNoCreation(NamespacePolicy policy) {
+        if (policy.hasMove()) {
+            return "while the namespace is moving to another cluster; connect to that cluster, or end the move with 'daybook archive run --cancel-final'";
+        }
+        return policy.getRestore().getPhase() == ArchiveRestoreRecord.Phase.FILLING
+                ? "until the restore from the archive has finished; if its command was interrupted, repeat it"
+                : null;
     }
 
     /** Reads the current location of the archive. Without an archive, the result is the empty default message. */
@@ -172,7 +218,8 @@ public final class NamespaceFeatures {
      * @param current the stream, or null for a new one
      */
     public Promise<Void> checkConfig(String name, @Nullable StreamMetadata current, StreamConfig next) {
-        return checkCompaction(name, current, next)
+        return (current == null ? checkMayCreate(name) : loop.<Void>completed(null))
+                .thenCompose(checked -> checkCompaction(name, current, next))
                 .thenCompose(checked -> checkArchive("stream '%s'".formatted(name), current, next));
     }
 

@@ -7,6 +7,7 @@ import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.metrics.Metrics;
+import io.daybook.base.seam.MetaException;
 import io.daybook.base.seam.MetaStore;
 import io.daybook.base.seam.MetaStore.Mode;
 import io.daybook.base.seam.MetaStore.Node;
@@ -191,6 +192,28 @@ public final class StreamNodes implements StreamMetadataStore {
         return List.of(
                 createNameOp(new StreamName(stream.name()), stream.id()),
                 new Op.Create(layout.stream(stream.id()), StreamMetadataFormat.encode(stream), Mode.PERSISTENT));
+    }
+
+    /**
+     * Creates a stream that already has segments, with its name and its pages. Fails with NODE_EXISTS if the name or
+     * the id is in use.
+     */
+    @Internal
+    public Promise<Void> createRestored(StreamMetadata stream, Loop loop) {
+        StreamName name = new StreamName(stream.name());
+        Written written = StreamMetadataFormat.write(stream, segmentsMax);
+        List<Op> all = new ArrayList<>(List.of(
+                createNameOp(name, stream.id()),
+                new Op.Create(layout.stream(stream.id()), written.record(), Mode.PERSISTENT)));
+        written.createdPages()
+                .forEach((n, page) -> all.add(new Op.Create(layout.page(stream.id(), n), page, Mode.PERSISTENT)));
+        return store.multi(all, loop)
+                .recoverIf(
+                        MetaException.Kind.NO_NODE::matches,
+                        failure -> store.ensure(layout.nameBucket(name.bucket()), loop)
+                                .thenCompose(created -> store.ensure(layout.streamBucket(stream.id()), loop))
+                                .thenCompose(created -> store.multi(all, loop)))
+                .thenRun(() -> {});
     }
 
     Op createNameOp(StreamName name, StreamId id) {

@@ -179,6 +179,7 @@ public final class TopicDirectory {
                     Topics.checkGrowth(name, count, partitions);
                     List<StreamId> added = ids.subList(count, partitions);
                     return checkNotRestoring(name)
+                            .thenCompose(checked -> features.checkMayCreate(Topics.streamName(name, count)))
                             .thenCompose(checked -> add(name, newPartitions(first.value(), count, added), creations -> {
                                 List<Op> all =
                                         streams.writeOps(TopicMetadata.grown(first.value(), added), first.version());

@@ -4,14 +4,18 @@ import com.google.protobuf.MessageLite;
 import io.daybook.base.config.DataSize;
 import io.daybook.stream.ProducerSequence;
 import io.daybook.stream.archive.ArchiveFormat;
+import io.daybook.stream.metadata.AppendBlocks;
 import io.daybook.stream.metadata.ArchiveMutations;
 import io.daybook.stream.metadata.ArchiveState;
 import io.daybook.stream.metadata.SegmentInfo;
 import io.daybook.stream.metadata.StreamMetadata;
+import io.daybook.stream.metadata.StreamMetadataFormat;
 import io.daybook.stream.metadata.proto.ArchiveRecord;
 import io.daybook.stream.metadata.proto.ArchiveStreamInfo;
 import io.daybook.stream.metadata.proto.CursorRecord;
 import io.daybook.stream.metadata.proto.GarbageCopy;
+import io.daybook.stream.metadata.proto.SegmentDescriptor;
+import io.daybook.stream.metadata.proto.StreamRecord;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Base64;
@@ -22,14 +26,20 @@ import java.util.SortedMap;
 import java.util.stream.Collectors;
 import java.util.stream.LongStream;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Decides what the archiving of a stream has to do. All decisions are pure functions.
  *
+ * @param fullEviction whether the namespace permits the eviction of an active stream's newest closed segment
  * @param nowMillis a lower bound of the current time
  */
 record ArchivePlan(
-        StreamMetadata stream, SortedMap<String, CursorRecord> cursors, JanitorConfig config, long nowMillis) {
+        StreamMetadata stream,
+        SortedMap<String, CursorRecord> cursors,
+        JanitorConfig config,
+        boolean fullEviction,
+        long nowMillis) {
     static final Duration INFO_INTERVAL = Duration.ofMinutes(15);
 
     private static final long NEVER = Long.MAX_VALUE;
@@ -54,6 +64,7 @@ record ArchivePlan(
         return isInfoDue()
                 || isPurgeDue()
                 || !toCopy().isEmpty()
+                || writerStateSource() != null
                 || !toEvict().isEmpty()
                 || !toDelete().isEmpty();
     }
@@ -65,9 +76,10 @@ record ArchivePlan(
     boolean isRequestServed() {
         return state().hasRequestedOffset()
                 && !isInfoDue()
+                && writerStateSource() == null
                 && (state().getRequestedOffset() <= stream.endOfEnded()
                         || stream.unended().isEmpty())
-                && Stream.concat(toCopy().stream(), beyondLocalLimits().stream())
+                && Stream.concat(toCopy().stream(), dueEvictions().stream())
                         .noneMatch(segment -> segment.startOffset() < state().getRequestedOffset());
     }
 
@@ -76,17 +88,39 @@ record ArchivePlan(
     }
 
     List<SegmentInfo> toEvict() {
-        return ArchiveMutations.canEvict(stream) ? beyondLocalLimits() : List.of();
+        return ArchiveMutations.canEvict(stream) ? dueEvictions() : List.of();
     }
 
-    private List<SegmentInfo> beyondLocalLimits() {
+    private List<SegmentInfo> dueEvictions() {
+        return beyondLocalLimits(ArchiveMutations.evictable(stream));
+    }
+
+    /** Returns the newest closed segment if it is evicted or due for that, and the metadata lacks the state after it. */
+    @Nullable
+    SegmentInfo writerStateSource() {
+        SegmentInfo newest = ArchiveState.newestClosed(stream);
+        boolean lacking = fullEviction
+                && stream.state() == StreamMetadata.LifeState.ACTIVE
+                && newest != null
+                && newest.copy() != null
+                && ArchiveState.isRetained(stream, newest)
+                && ArchiveState.writerState(stream, newest) == null
+                && (newest.evicted()
+                        // The state in a segment that was opened later supersedes that of a restored one.
+                        ? stream.unended().isEmpty()
+                        : beyondLocalLimits(ArchiveMutations.copiedLocal(stream))
+                                .contains(newest));
+        return lacking ? newest : null;
+    }
+
+    private List<SegmentInfo> beyondLocalLimits(List<SegmentInfo> candidates) {
         DataSize sizeMax = stream.config().archive().keepLocalSize();
         long localBytes = stream.segments().stream()
                 .filter(segment -> !segment.evicted() && ArchiveState.isRetained(stream, segment))
                 .mapToLong(SegmentInfo::bytes)
                 .sum();
         List<SegmentInfo> due = new ArrayList<>();
-        for (SegmentInfo segment : isDeleted() ? List.<SegmentInfo>of() : ArchiveMutations.evictable(stream)) {
+        for (SegmentInfo segment : isDeleted() ? List.<SegmentInfo>of() : candidates) {
             localBytes -= segment.bytes();
             if (evictionMillis(segment) <= nowMillis || (sizeMax != null && localBytes >= sizeMax.bytes())) {
                 due.add(segment);
@@ -149,7 +183,18 @@ record ArchivePlan(
      * generation to it, and both cause the info to be written again.
      */
     ArchiveStreamInfo info(String generation) {
-        ArchiveStreamInfo.Builder info = cursorsPart().toBuilder().setStream(ArchiveState.summary(stream));
+        StreamRecord stored = stream.stored();
+        // No digest covers the counters. A restore needs only the values that they had when the last copy was made.
+        StreamRecord.Builder described = ArchiveState.summary(stream).toBuilder()
+                .setEpoch(stream.epoch())
+                .setNextSeq(stream.nextSeq())
+                .setLastVersion(stored.getLastVersion())
+                .setTail(stored.getTail().toBuilder().setNextOffset(stream.endOfEnded()));
+        if (stored.hasExclusive()) {
+            described.setExclusive(stored.getExclusive());
+        }
+        ArchiveStreamInfo.Builder info =
+                cursorsPart().toBuilder().mergeFrom(progressPart()).setStream(described);
         if (ArchiveFormat.generationNumber(generation) > 1) {
             info.setGeneration(generation);
             stream.segments().stream()
@@ -178,11 +223,36 @@ record ArchivePlan(
         return info.build();
     }
 
+    /** Says how far the copies go, so that a reader notices a missing one. */
+    private ArchiveStreamInfo progressPart() {
+        long end = ArchiveState.archivedOffset(stream);
+        ArchiveStreamInfo.Builder info =
+                ArchiveStreamInfo.newBuilder().setCopiedOffset(end).setFinalMark(AppendBlocks.finalMark(stream));
+        stream.segments().stream()
+                .filter(segment -> segment.state() == SegmentInfo.State.LOST
+                        && segment.endOffset() > stream.head()
+                        && segment.endOffset() <= end)
+                .forEach(segment -> info.addLost(StreamMetadataFormat.descriptor(
+                        segment.storedIn(null, true), SegmentDescriptor.getDefaultInstance())));
+        return info.build();
+    }
+
+    ArchiveMutations.InfoDigests digests() {
+        return new ArchiveMutations.InfoDigests(infoDigest(), cursorsDigest(), digest(progressPart()));
+    }
+
+    /** A change of the progress is written immediately, unless the stream is deleted or archiving is off. */
+    boolean isProgressDue() {
+        return !isDeleted()
+                && (stream.config().archive().enabled() || state().hasRequestedOffset())
+                && state().getProgressDigest() != digest(progressPart());
+    }
+
     long infoDigest() {
         return digest(ArchiveState.summary(stream));
     }
 
-    long cursorsDigest() {
+    private long cursorsDigest() {
         return digest(cursorsPart());
     }
 
@@ -197,15 +267,19 @@ record ArchivePlan(
 
     boolean isInfoDue() {
         return infoMillis() <= nowMillis
+                || isProgressDue()
                 || (!isInfoCurrent()
                         && (state().getInfoDigest() == 0
                                 || isDeleted()
                                 || !toDelete().isEmpty()
+                                || writerStateSource() != null
                                 || !toEvict().isEmpty()));
     }
 
     private long infoMillis() {
-        return isInfoCurrent() && state().getCursorsDigest() == cursorsDigest()
+        return isInfoCurrent()
+                        && state().getCursorsDigest() == cursorsDigest()
+                        && (isDeleted() || state().getProgressDigest() == digest(progressPart()))
                 ? NEVER
                 : after(state().getInfoMs(), INFO_INTERVAL);
     }
@@ -218,7 +292,7 @@ record ArchivePlan(
     long nextChangeMillis() {
         return Stream.of(
                         LongStream.of(infoMillis(), purgeMillis()),
-                        ArchiveMutations.evictable(stream).stream().mapToLong(this::evictionMillis),
+                        ArchiveMutations.copiedLocal(stream).stream().mapToLong(this::evictionMillis),
                         state().getGarbageList().stream().mapToLong(this::deletionMillis))
                 .flatMapToLong(times -> times)
                 .filter(millis -> millis > nowMillis)

@@ -9,6 +9,7 @@ import io.daybook.base.seam.ObjectStore;
 import io.daybook.base.seam.ObjectStoreException;
 import io.daybook.base.time.Deadline;
 import io.daybook.ledger.LedgerException;
+import io.daybook.ledger.OpenOptions;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamId;
 import io.daybook.stream.archive.Archive;
@@ -23,6 +24,7 @@ import io.daybook.stream.metadata.StreamMetadataHandle;
 import io.daybook.stream.metadata.proto.ArchiveLocation;
 import io.daybook.stream.metadata.proto.GarbageCopy;
 import io.daybook.stream.metadata.proto.SegmentDescriptor;
+import io.daybook.stream.writer.SegmentRecovery;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -108,8 +110,14 @@ final class ArchiveTurn {
 
     private Promise<Void> runSteps(ArchiveLocation owned) {
         location = owned;
-        List<Supplier<Promise<Void>>> steps =
-                List.of(this::writeInfo, this::deleteGarbage, this::purge, this::copySegments, this::evictSegments);
+        List<Supplier<Promise<Void>>> steps = List.of(
+                this::writeInfo,
+                this::deleteGarbage,
+                this::purge,
+                this::copySegments,
+                this::writeProgress,
+                this::keepWriterState,
+                this::evictSegments);
         // 'archive init' changes the location before it updates each stream. If it has not reached this stream yet, the
         // recorded info is at the old location, and must be written again.
         return change(ArchiveMutations.forgetInfoUnlessAt(location))
@@ -129,14 +137,24 @@ final class ArchiveTurn {
         if (!initial.isInfoDue() && !ArchiveMutations.isElsewhere(initial.stream(), location)) {
             return loop.completed(null);
         }
-        return archive.write(ArchiveFormat.infoKey(id), initial.info(location.getGeneration()))
+        return writeInfo(initial);
+    }
+
+    /** Records in the {@code info} how far this turn has copied. */
+    private Promise<Void> writeProgress() {
+        return plan.isProgressDue() && !plan.digests().equals(initial.digests())
+                ? writeInfo(plan)
+                : loop.completed(null);
+    }
+
+    private Promise<Void> writeInfo(ArchivePlan source) {
+        return archive.write(ArchiveFormat.infoKey(id), source.info(location.getGeneration()))
                 .thenCompose(done -> archive.checkOwnership())
                 .thenCompose(owned -> owned.equals(location)
                         ? change(ArchiveMutations.infoWritten(
-                                initial.stream(),
+                                source.stream(),
                                 location,
-                                initial.infoDigest(),
-                                initial.cursorsDigest(),
+                                source.digests(),
                                 context.clock().earliestMillis()))
                         : change(ArchiveMutations.infoDamaged()));
     }
@@ -199,6 +217,22 @@ final class ArchiveTurn {
     }
 
     // ---- eviction
+
+    /** Stores what the next owner needs of the newest closed segment, so that appends never depend on the archive. */
+    private Promise<Void> keepWriterState() {
+        SegmentInfo newest = plan.writerStateSource();
+        return newest == null
+                ? loop.completed(null)
+                : new SegmentRecovery(
+                                context.streams(),
+                                context.ledgers(),
+                                OpenOptions.DEFAULT.withLoop(loop),
+                                loop,
+                                context.clock(),
+                                plan.stream())
+                        .writerStateAfter(newest)
+                        .thenCompose(state -> change(ArchiveMutations.keepWriterState(state)));
+    }
 
     private Promise<Void> evictSegments() {
         // Evict from a sealed stream only if the info is current. Once the last ledger is gone, a restore can learn of
@@ -359,6 +393,10 @@ final class ArchiveTurn {
 
     private void update(StreamMetadata latest) {
         plan = new ArchivePlan(
-                latest, plan.cursors(), plan.config(), context.clock().earliestMillis());
+                latest,
+                plan.cursors(),
+                plan.config(),
+                plan.fullEviction(),
+                context.clock().earliestMillis());
     }
 }

@@ -7,6 +7,7 @@ import io.daybook.base.seam.ObjectStoreException;
 import io.daybook.base.time.Deadline;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamId;
+import io.daybook.stream.metadata.AppendBlocks;
 import io.daybook.stream.metadata.ArchiveMutations;
 import io.daybook.stream.metadata.ArchiveState;
 import io.daybook.stream.metadata.SegmentInfo;
@@ -66,6 +67,9 @@ final class Archiver implements RewriteJob<ArchivePlan> {
     /** Has an entry for each archived stream of this worker, even without a backlog. Metrics read it on any thread. */
     private final Map<StreamId, Backlog> backlogs = new ConcurrentHashMap<>();
 
+    /** Whether the namespace is known to permit {@link StreamFeature#FULL_EVICTION}, which cannot be undone. */
+    private boolean fullEviction;
+
     Archiver(JanitorContext context, Rewrites rewrites) {
         this.context = context;
         this.rewrites = rewrites;
@@ -100,7 +104,9 @@ final class Archiver implements RewriteJob<ArchivePlan> {
 
     @Override
     public boolean appliesTo(StreamMetadata stream) {
-        return ArchiveState.mayHaveObjects(stream) && !ArchiveState.awaitsRestore(stream);
+        return ArchiveState.mayHaveObjects(stream)
+                && !ArchiveState.awaitsRestore(stream)
+                && !AppendBlocks.isRehearsal(stream);
     }
 
     @Override
@@ -116,8 +122,21 @@ final class Archiver implements RewriteJob<ArchivePlan> {
                     LOG.warn("archiving a stream without its cursors: {} stream={}", damage.getMessage(), stream.id());
                     return new TreeMap<>();
                 })
-                .thenApply(listed -> new ArchivePlan(
-                        stream, listed, context.config(), context.clock().earliestMillis()));
+                .thenCompose(listed -> {
+                    long now = context.clock().earliestMillis();
+                    ArchivePlan plan = new ArchivePlan(stream, listed, context.config(), true, now);
+                    // The policy is read only if it matters. The turn may copy a segment, and then evict it.
+                    return fullEviction
+                                    || (plan.writerStateSource() == null
+                                            && plan.toCopy().isEmpty())
+                            ? loop.completed(new ArchivePlan(stream, listed, context.config(), fullEviction, now))
+                            : context.features()
+                                    .isEnabled(StreamFeature.FULL_EVICTION)
+                                    .thenApply(enabled -> {
+                                        fullEviction = enabled;
+                                        return new ArchivePlan(stream, listed, context.config(), enabled, now);
+                                    });
+                });
     }
 
     @Override

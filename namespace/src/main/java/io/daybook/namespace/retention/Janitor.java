@@ -20,6 +20,7 @@ import io.daybook.ledger.metadata.LastBackup;
 import io.daybook.ledger.metadata.LeaderElection;
 import io.daybook.ledger.metadata.SameClusterStore;
 import io.daybook.namespace.MetadataCache;
+import io.daybook.namespace.Namespace;
 import io.daybook.namespace.metadata.NamespaceEvents;
 import io.daybook.namespace.metadata.NamespaceLayout;
 import io.daybook.namespace.metadata.NodeContent;
@@ -226,7 +227,19 @@ public final class Janitor implements AutoCloseable {
      */
     @Internal
     public void archiveNamespace(GroupSource groups) {
-        namespaceArchiver.start(groups);
+        namespaceArchiver.start(groups, null);
+    }
+
+    /**
+     * Starts as {@link #archiveNamespace(GroupSource)} does, and also stores the archive's location on the bookies if
+     * {@code archive init} could not.
+     *
+     * @param namespace a direct connection, which the caller closes after this janitor
+     * @hidden
+     */
+    @Internal
+    public void archiveNamespace(GroupSource groups, Namespace namespace) {
+        namespaceArchiver.start(groups, namespace);
     }
 
     /** Returns whether this janitor has won the election. May be called from any thread. */

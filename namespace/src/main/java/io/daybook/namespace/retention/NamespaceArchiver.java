@@ -3,49 +3,43 @@ package io.daybook.namespace.retention;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.PeriodicTask;
 import io.daybook.base.exec.Promise;
-import io.daybook.namespace.metadata.NodeContent;
-import io.daybook.namespace.summary.ConsumerGroups;
+import io.daybook.namespace.Namespace;
+import io.daybook.namespace.archive.LocationLog;
 import io.daybook.namespace.summary.GroupSource;
 import io.daybook.stream.StreamException;
-import io.daybook.stream.archive.Archive;
-import io.daybook.stream.archive.ArchiveFormat;
-import io.daybook.stream.metadata.proto.AccessRecord;
-import io.daybook.stream.metadata.proto.ArchiveGroupOffset;
 import io.daybook.stream.metadata.proto.ArchiveLocation;
 import io.daybook.stream.metadata.proto.ArchiveNamespace;
 import io.daybook.stream.metadata.proto.Duty;
 import io.daybook.stream.metadata.proto.NamespacePolicy;
 import java.time.Duration;
-import java.util.List;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
-import org.slf4j.Logger;
-import org.slf4j.LoggerFactory;
 
 /**
- * Periodically copies a namespace's defaults, access rules and group offsets to the archive's {@code namespace} object
- * if they have changed. A newly elected janitor first reads that object, so that a failover causes no extra write.
+ * The elected janitor's work on the archive as a whole. It periodically updates the {@link NamespaceObject}, and
+ * completes the {@link LocationLog}. A newly elected janitor first reads the object, so that a failover causes no extra
+ * write.
  *
  * <p>Thread safety: confined to the archive's loop, except {@link #start} and {@link #close}.
  */
 final class NamespaceArchiver {
-    private static final Logger LOG = LoggerFactory.getLogger(NamespaceArchiver.class);
-
     private final JanitorContext context;
-    private final Archive archive;
     private final BooleanSupplier elected;
     private final Loop loop;
     private final PeriodicTask rounds;
     private volatile GroupSource groups = GroupSource.NONE;
+    private volatile @Nullable Namespace namespace;
 
     /** The object in the archive, or null if it is unknown. */
     private @Nullable ArchiveNamespace stored;
+
+    /** When the object, including its list of streams, was last written or found to be current. */
+    private long currentMillis;
 
     private ArchiveLocation location = ArchiveLocation.getDefaultInstance();
 
     NamespaceArchiver(JanitorContext context, BooleanSupplier elected) {
         this.context = context;
-        this.archive = context.archive();
         this.elected = elected;
         this.loop = context.loop();
         this.rounds = new PeriodicTask(
@@ -55,8 +49,10 @@ final class NamespaceArchiver {
                 this::runRound);
     }
 
-    void start(GroupSource source) {
+    /** @param client appends to the {@link LocationLog}; null leaves that to other janitors */
+    void start(GroupSource source, @Nullable Namespace client) {
         groups = source;
+        namespace = client;
         rounds.start(Duration.ZERO);
     }
 
@@ -70,24 +66,41 @@ final class NamespaceArchiver {
             context.problems().forget(Duty.DUTY_ARCHIVE, null);
             return loop.completed(null);
         }
-        return context.features()
-                .policy()
-                .thenCompose(policy -> archiveIfWritable(policy).whenComplete((done, failure) -> {
-                    if (failure == null) {
-                        context.problems().onSuccess(Duty.DUTY_ARCHIVE, null);
-                    } else {
-                        context.problems().onFailure(Duty.DUTY_ARCHIVE, null, "", failure);
-                    }
-                }));
+        return context.features().policy().thenCompose(policy -> {
+            Promise<Void> logged = logLocation(policy);
+            return archiveIfWritable(policy).runAfterBoth(logged, () -> {}).whenComplete((done, failure) -> {
+                if (failure == null) {
+                    context.problems().onSuccess(Duty.DUTY_ARCHIVE, null);
+                } else {
+                    context.problems().onFailure(Duty.DUTY_ARCHIVE, null, "", failure);
+                }
+            });
+        });
+    }
+
+    private Promise<Void> logLocation(NamespacePolicy policy) {
+        Namespace client = namespace;
+        return client == null || policy.getUnloggedLocationsCount() == 0
+                ? loop.completed(null)
+                : LocationLog.catchUp(context.features(), client, loop).recover(StreamException.class, failure -> {
+                    throw new StreamException.Unavailable(
+                            StreamException.Outcome.UNKNOWN,
+                            "%s (%s)".formatted(LocationLog.UNLOGGED, failure.getMessage()),
+                            failure);
+                });
     }
 
     private Promise<Void> archiveIfWritable(NamespacePolicy policy) {
-        return policy.hasArchive() && !policy.getArchive().getReadOnly()
-                ? context.restore()
-                        .unlessRestoring(
-                                () -> readStored(policy.getArchive()).thenCompose(before -> update(before, policy)),
-                                loop)
-                : loop.completed(null);
+        if (!policy.hasArchive() || policy.getArchive().getReadOnly()) {
+            return loop.completed(null);
+        }
+        NamespaceObject object = new NamespaceObject(context.store(), context.layout(), context.archive(), groups);
+        return context.restore()
+                .unlessRestoring(
+                        () -> readStored(policy.getArchive())
+                                .thenCompose(before -> isDue(before, policy, object))
+                                .thenCompose(due -> due ? update(object) : loop.completed(null)),
+                        loop);
     }
 
     private Promise<ArchiveNamespace> readStored(ArchiveLocation current) {
@@ -97,73 +110,45 @@ final class NamespaceArchiver {
         }
         return stored != null
                 ? loop.completed(stored)
-                : archive.checkIdentity()
-                        .thenCompose(right -> archive.read(ArchiveFormat.NAMESPACE, ArchiveNamespace.parser()))
-                        .recover(StreamException.class, failure -> {
-                            if (!Archive.isDamage(failure)) {
-                                throw failure;
-                            }
-                            LOG.debug("writing a new namespace object: {}", failure.getMessage());
-                            return ArchiveNamespace.getDefaultInstance();
-                        });
+                : NamespaceObject.read(context.archive()).thenApply(read -> {
+                    stored = read;
+                    currentMillis = read.getWrittenMs();
+                    return read;
+                });
     }
 
-    private Promise<Void> update(ArchiveNamespace before, NamespacePolicy policy) {
-        stored = before;
-        // Limit the rate of writes. A stored time far in the future comes from a wrong clock, and delays nothing.
-        if (before.getWrittenMs() != 0
-                && Math.abs(loop.clock().millis() - before.getWrittenMs()) < ArchivePlan.INFO_INTERVAL.toMillis()) {
-            return loop.completed(null);
+    /**
+     * Limits the rate of writes. A deleted stream leaves the list at once, because a restore would take the absence of
+     * its objects for an incomplete copy of the archive.
+     */
+    private Promise<Boolean> isDue(ArchiveNamespace before, NamespacePolicy policy, NamespaceObject object) {
+        if (before.getWrittenMs() == 0 || isOld(currentMillis)) {
+            return loop.completed(true);
         }
-        return readAccess()
-                .thenCombine(readOffsets(before), (access, offsets) -> {
-                    ArchiveNamespace.Builder next = ArchiveNamespace.newBuilder()
-                            .setWrittenMs(before.getWrittenMs())
-                            .addAllRules(access.getRulesList())
-                            .addAllRevocations(access.getRevocationsList())
-                            .addAllOffsets(offsets);
-                    return (policy.hasDefaults() ? next.setDefaults(policy.getDefaults()) : next).build();
-                })
-                .thenCompose(next -> next.equals(before)
-                        ? loop.completed(null)
-                        : write(next.toBuilder()
-                                .setWrittenMs(loop.clock().millis())
-                                .build()));
-    }
-
-    private Promise<Void> write(ArchiveNamespace next) {
-        return archive.checkOwnership().thenCompose(owned -> {
-            // A write that fails may still have been applied.
-            stored = null;
-            return elected.getAsBoolean()
-                    ? archive.write(ArchiveFormat.NAMESPACE, next).thenRun(() -> stored = next)
-                    : loop.completed(null);
+        return object.deletedStreams().thenCompose(deleted -> {
+            if (!deleted.isEmpty() && before.getStreamIdsList().stream().anyMatch(deleted::contains)) {
+                return loop.completed(true);
+            }
+            return isOld(before.getWrittenMs())
+                    ? object.withSettings(before, policy).thenApply(next -> !next.equals(before))
+                    : loop.completed(false);
         });
     }
 
-    private Promise<AccessRecord> readAccess() {
-        return context.store()
-                .get(context.layout().access(), loop)
-                .thenApply(node -> NodeContent.parse(
-                        AccessRecord.parser(),
-                        node,
-                        "the access rules in " + context.layout().access()));
+    /** A stored time far in the future comes from a wrong clock, and delays nothing. */
+    private boolean isOld(long millis) {
+        return Math.abs(loop.clock().millis() - millis) >= ArchivePlan.INFO_INTERVAL.toMillis();
     }
 
-    /** Reads the group offsets. A proxy without a Kafka port cannot, so it keeps the offsets in {@code before}. */
-    private Promise<List<ArchiveGroupOffset>> readOffsets(ArchiveNamespace before) {
-        if (groups == GroupSource.NONE) {
-            return loop.completed(before.getOffsetsList());
-        }
-        return loop.<ConsumerGroups>adopt(groups.read())
-                .thenApply(read -> read.offsets().stream()
-                        .map(each -> ArchiveGroupOffset.newBuilder()
-                                .setGroup(each.group().name())
-                                .setTopic(each.topic())
-                                .setPartition(each.partition())
-                                .setStreamId(each.streamId().value())
-                                .setOffset(each.offset())
-                                .build())
-                        .toList());
+    private Promise<Void> update(NamespaceObject object) {
+        // A write that fails may still have been applied.
+        stored = null;
+        return context.features()
+                .currentPolicy()
+                .thenCompose(policy -> object.update(policy, elected))
+                .thenAccept(after -> {
+                    stored = after;
+                    currentMillis = loop.clock().millis();
+                });
     }
 }

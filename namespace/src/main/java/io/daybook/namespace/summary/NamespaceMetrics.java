@@ -137,6 +137,11 @@ public final class NamespaceMetrics implements AutoCloseable {
         snapshot.gauge("daybook.janitor.omitted.streams", NAMESPACE, name).set(last.omittedStreams());
         snapshot.gauge("daybook.janitor.omitted.cursors", NAMESPACE, name).set(last.omittedCursors());
         snapshot.gauge("daybook.janitor.omitted.group.offsets", NAMESPACE, name).set(last.omittedGroupOffsets());
+        ExposureScan.Result exposure = last.exposure();
+        snapshot.gauge("daybook.archive.exposure.seconds", NAMESPACE, name).set(exposure.ageMillis() / 1_000);
+        snapshot.gauge("daybook.archive.exposure.bytes", NAMESPACE, name).set(exposure.bytes());
+        snapshot.gauge("daybook.archive.exposure.exceeded.streams", NAMESPACE, name)
+                .set(exposure.exceeded());
         last.streams().forEach(stream -> add(stream, snapshot));
         last.consumers().forEach(consumer -> add(consumer, snapshot));
     }

@@ -22,8 +22,10 @@ record ScanResult(
         long omittedStreams,
         long omittedCursors,
         long omittedGroupOffsets,
-        long failedStreams) {
-    static final ScanResult EMPTY = new ScanResult(List.of(), List.of(), ConsumerGroups.EMPTY, 0, 0, 0, 0);
+        long failedStreams,
+        ExposureScan.Result exposure) {
+    static final ScanResult EMPTY =
+            new ScanResult(List.of(), List.of(), ConsumerGroups.EMPTY, 0, 0, 0, 0, ExposureScan.Result.NONE);
 
     record StreamSample(String name, long bytes, long head, long tail) {}
 

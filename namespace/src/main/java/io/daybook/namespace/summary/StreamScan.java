@@ -56,6 +56,7 @@ final class StreamScan {
     private final List<ConsumerSample> cursors = new ArrayList<>();
     private final List<ConsumerSample> groupOffsets = new ArrayList<>();
     private final Set<String> failed = new TreeSet<>();
+    private final ExposureScan exposure;
     private ConsumerGroups groups;
     private long omittedStreams;
     private long omittedCursors;
@@ -75,6 +76,7 @@ final class StreamScan {
         this.config = config;
         this.previous = previous;
         this.wanted = wanted;
+        this.exposure = new ExposureScan(previous.exposure(), loop);
         this.loop = loop;
     }
 
@@ -91,7 +93,8 @@ final class StreamScan {
                         omittedStreams,
                         omittedCursors,
                         omittedGroupOffsets,
-                        failed.size()));
+                        failed.size(),
+                        exposure.result()));
     }
 
     private Promise<Void> scanFrom(List<String> names, int first) {
@@ -119,8 +122,12 @@ final class StreamScan {
 
     private Promise<Void> scan(String name) {
         return loop.<StreamSummary>adopt(StreamSummary.cached(namespace.cache(), name, groups, loop.clock()))
-                .thenAccept(summary ->
-                        add(namespace.cache().stream(name, summary.info().id()), summary))
+                .thenCompose(summary -> {
+                    LogStream stream =
+                            namespace.cache().stream(name, summary.info().id());
+                    // A stream that fails keeps its previous samples, so it must not get new ones.
+                    return exposure.add(stream, summary).thenRun(() -> add(stream, summary));
+                })
                 .recover(StreamException.class, failure -> {
                     onFailure(name, failure);
                     return null;

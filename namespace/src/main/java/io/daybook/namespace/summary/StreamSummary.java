@@ -111,7 +111,13 @@ public record StreamSummary(StreamInfo info, List<CursorLag> cursors, List<Group
                 estimate.thenCompose(millis -> millis.isPresent() ? estimate : readTimestamp(stream, offset)));
     }
 
-    private static CompletableFuture<OptionalLong> readTimestamp(LogStream stream, long offset) {
+    /**
+     * Reads the timestamp of the first record from {@code offset} on. Empty if it does not arrive within 10 s.
+     *
+     * @hidden
+     */
+    @Internal
+    public static CompletableFuture<OptionalLong> readTimestamp(LogStream stream, long offset) {
         return stream.openReader(StartPosition.offsetIn(stream.id(), offset), SKIPPING_GAPS)
                 .thenCompose(
                         reader -> reader.next(1, 1, READ_TIMEOUT).whenComplete((records, failure) -> reader.close()))

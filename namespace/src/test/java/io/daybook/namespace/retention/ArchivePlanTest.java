@@ -22,6 +22,7 @@ final class ArchivePlanTest {
                 ArchiveMutations.beginCopy("pending").apply(stream),
                 new TreeMap<>(),
                 JanitorConfig.of(WriterConfig.DEFAULT),
+                true,
                 0);
 
         assertThat(plan.info("1-a").getReplacementsList()).isEmpty();

@@ -58,6 +58,7 @@ public final class SimArchive {
             case 0 -> ArchivePolicy.ON;
             case 1 -> ArchivePolicy.ON.withKeepLocalSize(DataSize.kibibytes(random.magnitude(1, 64)));
             case 2 -> ArchivePolicy.ON.withKeepLocal(Duration.ofSeconds(random.between(1, 30)));
+            case 3 -> ArchivePolicy.ON.withKeepLocal(Duration.ZERO).withExposureMax(Duration.ofSeconds(20));
             default -> ArchivePolicy.ON.withKeepLocal(Duration.ZERO);
         };
     }

@@ -40,6 +40,8 @@ import io.daybook.stream.metadata.proto.ArchiveLocation;
 import io.daybook.stream.metadata.proto.ArchiveStreamInfo;
 import io.daybook.stream.metadata.proto.GarbageCopy;
 import java.nio.charset.StandardCharsets;
+import io.daybook.base.config.DataSize;
+import io.daybook.stream.metadata.UpkeepMutations;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -203,7 +205,8 @@ class ArchiveRestoreTest {
     void holdsStreamsWhileTheStoreFailsOrLacksACopy() {
         init(ArchiveSetup.Mode.KEEP);
         create("s", EVICTING, 1);
-        create("deleted", EVICTING, 2);
+        // The absence of its ledger shows that the stream was deleted.
+        create("deleted", ArchivePolicy.ON.withKeepLocalSize(DataSize.bytes(1)), 2);
         runUntil(() -> metadata("deleted").segments().get(0).evicted());
         Runnable loss = backUp(false);
         String purged = ArchiveFormat.streamPrefix(metadata("deleted").id());
@@ -248,13 +251,10 @@ class ArchiveRestoreTest {
         assertThat(metadata("s").head()).isZero();
         assertThat(metadata("s").segments())
                 .extracting(SegmentInfo::state)
-                .containsExactly(
-                        SegmentInfo.State.CLOSED,
-                        SegmentInfo.State.CLOSED,
-                        SegmentInfo.State.LOST,
-                        SegmentInfo.State.CLOSED);
+                .containsExactly(SegmentInfo.State.CLOSED, SegmentInfo.State.CLOSED, SegmentInfo.State.LOST);
+        assertThat(metadata("s").endOfEnded()).as("no offset is used again").isEqualTo(2 + UpkeepMutations.LOST_OFFSETS);
         assertThat(metadata("s").stored().getArchive().getGarbageList()).isEmpty();
-        assertThat(tool.neededLedgers()).hasSize(1);
+        assertThat(tool.neededLedgers()).hasSize(2);
     }
 
     @Test
@@ -273,7 +273,7 @@ class ArchiveRestoreTest {
 
         assertThat(tool.neededLedgers())
                 .extracting(LedgerOutcome::reason)
-                .containsExactly("the stream does not list the copy of segment 1 in the archive");
+                .containsExactly("the stream does not list the copy of segment 1 in the archive", "the stream does not list the copy of segment 2 in the archive");
         release(PLAIN);
         resume();
 
@@ -378,7 +378,7 @@ class ArchiveRestoreTest {
         create("s", ArchivePolicy.OFF, 2);
         Runnable loss = backUp(false);
         init(ArchiveSetup.Mode.KEEP);
-        setPolicy("s", EVICTING);
+        setPolicy("s", ArchivePolicy.ON.withKeepLocalSize(DataSize.bytes(1)));
         awaitEviction("s", 1);
         String info = ArchiveFormat.infoKey(metadata("s").id());
         loss.run();
@@ -387,6 +387,25 @@ class ArchiveRestoreTest {
         release(PLAIN);
 
         assertThat(read("s")).containsExactly(0L, 1L);
+    }
+
+    @Test
+    void holdsAStreamWithoutItsInfoIfNoBookieShowsItsEnd() {
+        init(ArchiveSetup.Mode.KEEP);
+        create("s", EVICTING, 1);
+        awaitEviction("s", 1);
+        Runnable loss = backUp(false);
+        String info = ArchiveFormat.infoKey(metadata("s").id());
+        append("s", 1);
+        awaitEviction("s", 2);
+        List<String> lost = List.of(info, key("s", 1, ArchiveFormat.INDEX));
+        loss.run();
+
+        lost.forEach(store::remove);
+        assertThat(held(tool.reconcile(PLAIN))).containsExactly("s");
+        release(accepting(false));
+
+        assertThat(metadata("s").endOfEnded()).isEqualTo(1 + UpkeepMutations.LOST_OFFSETS);
     }
 
     @Test

@@ -29,6 +29,7 @@ import io.daybook.stream.archive.ArchiveConfig;
 import io.daybook.stream.archive.ArchiveFormat;
 import io.daybook.stream.metadata.StreamFeature;
 import io.daybook.stream.metadata.StreamMetadata;
+import io.daybook.stream.metadata.proto.Feature;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -64,8 +65,16 @@ abstract class ArchiveFixture {
     }
 
     void create(StreamConfig config) {
-        world.await(
-                new NamespaceFeatures(operator.metaStore(), world.layout(), loop).enable(StreamFeature.supported()));
+        create(config, StreamFeature.supported());
+    }
+
+    /** Creates the stream in an upgraded namespace, in which the newest closed segment stays on the bookies. */
+    void createWithoutFullEviction(StreamConfig config) {
+        create(config, StreamFeature.supported().stream().filter(feature -> feature != StreamFeature.FULL_EVICTION.stored()).toList());
+    }
+
+    private void create(StreamConfig config, List<Feature> features) {
+        world.await(new NamespaceFeatures(operator.metaStore(), world.layout(), loop).enable(features));
         world.await(
                 new ArchiveSetup(operator.metaStore(), world.layout(), world.config.archive(), operator.entropy(), loop)
                         .init(LOCATION));

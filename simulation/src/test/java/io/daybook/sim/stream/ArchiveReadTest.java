@@ -160,7 +160,7 @@ class ArchiveReadTest extends ArchiveFixture {
 
     @Test
     void readersAndTheNextOwnerUseTheCopyOfALostLedger() {
-        create(CONFIG);
+        create(CONFIG.withArchive(ArchivePolicy.ON));
         segments(1);
         run(1);
         long requests = store.requests();
@@ -185,7 +185,7 @@ class ArchiveReadTest extends ArchiveFixture {
         assertThat(world.await(reader.next(1, 1, ROUND))).hasSize(1);
         setPolicy(EVICTING);
         run(12);
-        assertThat(ledgers()).hasSize(1);
+        assertThat(ledgers()).isEmpty();
         assertThat(offsets(reader)).isEqualTo(offsetsFrom(1));
     }
 
@@ -445,6 +445,6 @@ class ArchiveReadTest extends ArchiveFixture {
                 run(1);
             }
         }
-        assertThat(store.requests() - requests).isLessThanOrEqualTo(6);
+        assertThat(store.requests() - requests).isLessThanOrEqualTo(8);
     }
 }

@@ -27,6 +27,17 @@ import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import io.daybook.base.config.DataSize;
+import io.daybook.namespace.archive.LocationLog;
+import io.daybook.namespace.summary.GroupSource;
+import io.daybook.stream.LogRecord;
+import io.daybook.stream.LogStream;
+import io.daybook.stream.ReadRecord;
+import io.daybook.stream.StartPosition;
+import io.daybook.stream.StreamReader;
+import io.daybook.stream.metadata.proto.ArchiveStreamInfo;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.SortedSet;
 import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.Test;
@@ -95,10 +106,68 @@ class ArchiveSetupTest extends ArchiveFixture {
     }
 
     @Test
+    void writesALostGenerationAgain() {
+        archiveTwoSegments();
+        ArchiveLocation before = location();
+        store.keys(ArchiveFormat.GENERATIONS).forEach(store::remove);
+        segments(1);
+        run(2);
+        assertThat(status().failure()).contains("archive init LOCATION");
+        assertThat(ArchivedPrefix.read(store, stream.id(), 0).records()).hasSize(6);
+
+        assertThat(change(LOCATION, ArchiveSetup.Mode.KEEP)).isEmpty();
+        run(2);
+
+        assertThat(location()).isEqualTo(before);
+        assertThat(status().copiedOffset()).isEqualTo(9);
+        assertAllReadable();
+    }
+
+    @Test
+    void writesNoGenerationIntoAnEmptyStoreOrTheArchiveOfASuccessor() {
+        archiveTwoSegments();
+        store.wrong(true);
+        assertThatThrownBy(() -> change(LOCATION, ArchiveSetup.Mode.KEEP)).hasMessageContaining("empty or missing");
+        store.heal();
+
+        janitor.close();
+        store.keys(ArchiveFormat.GENERATIONS).forEach(store::remove);
+        String key = ArchiveFormat.infoKey(stream.id());
+        ArchiveStreamInfo info = ArchiveFormat.decode(key, store.read(key), ArchiveStreamInfo.parser());
+        store.write(key, ArchiveFormat.encode(info.toBuilder().setGeneration("2-ab").build()));
+        assertThatThrownBy(() -> change(LOCATION, ArchiveSetup.Mode.KEEP)).hasMessageContaining("is in use");
+        assertThat(store.keys(ArchiveFormat.GENERATIONS)).isEmpty();
+    }
+
+    @Test
+    void leavesTheLocationLogToTheJanitorWhileTheBookiesAcceptNoAppends() {
+        List<String> warnings = new ArrayList<>();
+        ArchiveSetup warning = new ArchiveSetup(
+                operator.metaStore(), world.layout(), world.config.archive(), operator.entropy(), loop, warnings::add);
+        world.ledgers.failCreates(Integer.MAX_VALUE);
+
+        world.await(warning.plan(LOCATION, ArchiveSetup.Mode.KEEP).thenCompose(change -> warning.apply(change, namespace)));
+
+        assertThat(warnings).contains(LocationLog.UNLOGGED);
+        world.janitor().archiveNamespace(GroupSource.NONE, namespace);
+        run(3);
+        assertThat(world.await(features.currentPolicy()).getUnloggedLocationsList()).containsExactly(location());
+
+        world.ledgers.failCreates(0);
+        run(3);
+        assertThat(world.await(features.currentPolicy()).getUnloggedLocationsList()).isEmpty();
+        LogStream log = world.await(namespace.systemStreams().list()).getFirst();
+        try (StreamReader reader = world.await(log.openReader(StartPosition.last(1)))) {
+            List<LogRecord> last = world.await(reader.next(1, 1 << 20, ROUND)).records().stream().map(ReadRecord::content).toList();
+            assertThat(LocationLog.candidates(ArchiveLocation.getDefaultInstance(), last)).containsExactly(location());
+        }
+    }
+
+    @Test
     void movesOnlyToALocationWithAllEvictedSegments() {
         archiveTwoSegments();
         assertThatThrownBy(() -> change(OTHER, ArchiveSetup.Mode.KEEP)).hasMessageContaining("already has the archive");
-        assertThatThrownBy(() -> change(OTHER, ArchiveSetup.Mode.REPLACE)).hasMessageContaining("lacks 1 evicted");
+        assertThatThrownBy(() -> change(OTHER, ArchiveSetup.Mode.REPLACE)).hasMessageContaining("lacks 2 evicted");
         store.keys("").forEach(key -> other.write(key, store.read(key)));
         other.remove(key(0, "0"));
         assertThatThrownBy(() -> change(OTHER, ArchiveSetup.Mode.KEEP)).hasMessageContaining("segment 1 of stream s");
@@ -110,7 +179,10 @@ class ArchiveSetupTest extends ArchiveFixture {
 
     @Test
     void copiesAgainAfterAReplacementWhichCanBeUndone() {
-        archiveTwoSegments();
+        // The newest segment stays on the bookies.
+        create(CONFIG.withArchive(ArchivePolicy.ON.withKeepLocalSize(DataSize.bytes(1))));
+        segments(2);
+        run(3);
         store.unavailable(true);
         assertThat(change(OTHER, ArchiveSetup.Mode.REPLACE)).containsExactly("segment 1 of stream s");
         run(2);
@@ -269,7 +341,8 @@ class ArchiveSetupTest extends ArchiveFixture {
         StreamMetadata source = metadata();
         changeOnlyTheLocation();
         List<Mutation> late = List.of(
-                ArchiveMutations.infoWritten(source, location(), 1, 1, 1), ArchiveMutations.fence(source, location()));
+                ArchiveMutations.infoWritten(source, location(), new ArchiveMutations.InfoDigests(1, 1, 1), 1),
+                ArchiveMutations.fence(source, location()));
         assertThat(late).noneMatch(mutation -> mutation.done(source));
 
         change(LOCATION, ArchiveSetup.Mode.KEEP);

@@ -48,13 +48,14 @@ class ArchiveTakeoverTest extends ArchiveFixture {
         run(1);
         ArchiveLocation first = world.await(setup.plan(LOCATION, Mode.KEEP)).current();
         StreamMetadata before = metadata();
-        Mutation stalled = ArchiveMutations.infoWritten(before, first, 1, 1, 1);
+        Mutation stalled = ArchiveMutations.infoWritten(before, first, new ArchiveMutations.InfoDigests(1, 1, 1), 1);
         assertThat(stalled.done(before)).isFalse();
 
         ArchiveLocation second = change(uri, mode);
 
         assertThat(stalled.done(metadata())).isTrue();
-        assertThat(ArchiveMutations.infoWritten(metadata(), second, 1, 1, 1).done(metadata()))
+        assertThat(ArchiveMutations.infoWritten(metadata(), second, new ArchiveMutations.InfoDigests(1, 1, 1), 1)
+                        .done(metadata()))
                 .isFalse();
         runUntil(() -> state().getInfoDigest() != 0);
     }

@@ -9,6 +9,7 @@ import io.daybook.namespace.summary.ConsumerLag;
 import io.daybook.namespace.summary.GroupOffset;
 import io.daybook.namespace.summary.GroupTopic;
 import io.daybook.namespace.summary.StreamSummary;
+import io.daybook.sim.SimObjectStore;
 import io.daybook.stream.StartPosition;
 import io.daybook.stream.StreamConfig;
 import io.daybook.stream.archive.ArchiveFormat;
@@ -53,9 +54,13 @@ class ArchivedNamespaceTest extends ArchiveFixture {
         assertThat(stored().getOffsets(0).getOffset()).isEqualTo(1);
         run(4);
         assertThat(stored().getOffsets(0).getOffset()).isEqualTo(2);
+        long puts = store.requests(SimObjectStore.Operation.PUT);
         long requests = store.requests();
         run(17);
-        assertThat(store.requests()).isEqualTo(requests);
+        assertThat(store.requests(SimObjectStore.Operation.PUT)).isEqualTo(puts);
+        assertThat(store.requests() - requests)
+                .as("one read and one listing, with the checks of the store")
+                .isEqualTo(5);
 
         store.write(ArchiveFormat.GENERATIONS + "2-ab", new byte[1]);
         committed = 3;
@@ -65,7 +70,7 @@ class ArchivedNamespaceTest extends ArchiveFixture {
 
     @Test
     void findsLagsAndRecentTxidsWithoutTheStore() {
-        create(CONFIG);
+        createWithoutFullEviction(CONFIG);
         segments(2);
         run(3);
         assertThat(status().localOffset()).isEqualTo(3);

@@ -163,29 +163,54 @@ public final class Archive implements AutoCloseable {
 
     private Promise<ArchiveLocation> check(boolean toChange) {
         return currentLocation()
-                .thenCompose(current -> generations().thenApply(names -> {
-                    String own = current.getGeneration();
-                    if (!names.contains(own)) {
-                        throw noteFailure(new ObjectStoreException(
-                                Kind.UNAVAILABLE,
-                                "%s is not this namespace's archive, because it lacks %s%s; check the endpoint or the mount"
-                                        .formatted(current.getUri(), ArchiveFormat.GENERATIONS, own),
-                                null));
-                    }
-                    boolean superseded = ArchiveFormat.isSuperseded(own, names);
-                    if (toChange && (superseded || current.getReadOnly())) {
-                        throw new ObjectStoreException(
-                                Kind.DENIED,
-                                "the archive %s is read-only, because %s; if no other cluster uses it any more, run 'daybook archive init LOCATION --take-over' with its location"
-                                        .formatted(
-                                                current.getUri(),
-                                                superseded
-                                                        ? "another cluster has taken it over"
-                                                        : "this cluster was restored from the backup of another"),
-                                null);
-                    }
-                    return current;
-                }));
+                .thenCompose(current -> current.getGeneration().isEmpty() && !toChange
+                        ? checkHasStreams(current)
+                        : checkGeneration(current, toChange));
+    }
+
+    /** Without a generation, only the objects of streams distinguish an archive from an empty mount point. */
+    private Promise<ArchiveLocation> checkHasStreams(ArchiveLocation current) {
+        return hasStreams().thenApply(found -> {
+            if (!found) {
+                throw noteFailure(new ObjectStoreException(
+                        Kind.UNAVAILABLE,
+                        "%s has no streams any more; check the endpoint or the mount".formatted(current.getUri()),
+                        null));
+            }
+            return current;
+        });
+    }
+
+    /** Returns whether the store has the directory of any stream. */
+    public Promise<Boolean> hasStreams() {
+        return request(open -> open.listDirectories(ArchiveFormat.STREAMS, null, loop))
+                .thenApply(page -> !page.items().isEmpty());
+    }
+
+    private Promise<ArchiveLocation> checkGeneration(ArchiveLocation current, boolean toChange) {
+        return generations().thenApply(names -> {
+            String own = current.getGeneration();
+            if (!names.contains(own)) {
+                throw noteFailure(new ObjectStoreException(
+                        Kind.UNAVAILABLE,
+                        "%s is not this namespace's archive, because it lacks %s%s; check the endpoint or the mount, or if only that object was deleted, run 'daybook archive init LOCATION' to write it again"
+                                .formatted(current.getUri(), ArchiveFormat.GENERATIONS, own),
+                        null));
+            }
+            boolean superseded = ArchiveFormat.isSuperseded(own, names);
+            if (toChange && (superseded || current.getReadOnly())) {
+                throw new ObjectStoreException(
+                        Kind.DENIED,
+                        "the archive %s is read-only, because %s; if no other cluster uses it any more, run 'daybook archive init LOCATION --take-over' with its location"
+                                .formatted(
+                                        current.getUri(),
+                                        superseded
+                                                ? "another cluster has taken it over"
+                                                : "this cluster was restored from the backup of another"),
+                        null);
+            }
+            return current;
+        });
     }
 
     private Promise<ArchiveLocation> currentLocation() {

@@ -7,6 +7,7 @@ import io.daybook.stream.metadata.proto.ArchiveLocation;
 import io.daybook.stream.metadata.proto.ArchiveRecord;
 import io.daybook.stream.metadata.proto.ArchiveRecordOrBuilder;
 import io.daybook.stream.metadata.proto.GarbageCopy;
+import io.daybook.stream.metadata.proto.WriterState;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
@@ -114,23 +115,40 @@ public final class ArchiveMutations {
                 });
     }
 
+    /** Returns the retained segments that are both on the bookies and in the archive, unless archiving is off. */
+    public static List<SegmentInfo> copiedLocal(StreamMetadata stream) {
+        return stream.segments().stream()
+                .filter(segment -> stream.config().archive().enabled()
+                        && segment.copy() != null
+                        && !segment.evicted()
+                        && ArchiveState.isRetained(stream, segment))
+                .toList();
+    }
+
     /**
-     * Returns the segments whose ledgers may be deleted from the bookies. The newest closed segment of an active stream
-     * stays, because the next owner restores the state of the producers from it.
+     * Returns the segments whose ledgers may be deleted from the bookies. The next owner restores the state of the
+     * producers from the newest closed segment, so that one stays until the metadata has this state.
      */
     public static List<SegmentInfo> evictable(StreamMetadata stream) {
-        if (!stream.config().archive().enabled()) {
-            return List.of();
-        }
-        List<SegmentInfo> closed = stream.segments().stream()
-                .filter(segment -> segment.state() == SegmentInfo.State.CLOSED)
+        SegmentInfo newest = ArchiveState.newestClosed(stream);
+        WriterState state = newest == null ? null : ArchiveState.writerState(stream, newest);
+        boolean dispensable = stream.state() == StreamMetadata.LifeState.SEALED || (state != null && state.hasTail());
+        return copiedLocal(stream).stream()
+                .filter(segment -> dispensable || !segment.equals(newest))
                 .toList();
-        int kept = stream.state() == StreamMetadata.LifeState.SEALED ? 0 : 1;
-        return closed.stream()
-                .limit(Math.max(0, closed.size() - kept))
-                .filter(segment ->
-                        segment.copy() != null && !segment.evicted() && ArchiveState.isRetained(stream, segment))
-                .toList();
+    }
+
+    /** Stores the state after the newest closed segment, unless another segment is the newest one by now. */
+    public static Mutation keepWriterState(WriterState state) {
+        return change(
+                "keep-writer-state",
+                current -> {
+                    SegmentInfo newest = ArchiveState.newestClosed(current);
+                    return newest != null
+                            && newest.ledger().value() == state.getLedgerId()
+                            && ArchiveState.writerState(current, newest) == null;
+                },
+                (current, next) -> next.changeArchive(archive -> archive.setWriterState(state)));
     }
 
     /** Returns whether the garbage list can take an evicted ledger, and keep space for truncations and rewrites. */
@@ -207,21 +225,29 @@ public final class ArchiveMutations {
     }
 
     /**
+     * The digests of the parts of an {@code info}, whose changes differ in how soon they must be written.
+     *
+     * @hidden
+     */
+    public record InfoDigests(long summary, long cursors, long progress) {}
+
+    /**
      * Records that the {@code info} is at {@code location}, unless a {@link #fence} has been applied since
      * {@code source}, or another worker has recorded another location meanwhile.
      *
      * @param source the metadata from which the {@code info} was made, read before the last check of {@code location}
      */
     public static Mutation infoWritten(
-            StreamMetadata source, ArchiveLocation location, long infoDigest, long cursorsDigest, long nowMillis) {
+            StreamMetadata source, ArchiveLocation location, InfoDigests digests, long nowMillis) {
         return progress("archive-info", archive -> {
             if (archive.getLocationEpoch() == state(source).getLocationEpoch()
                     && (archive.getLocationDigest() == state(source).getLocationDigest()
                             || archive.getLocationDigest() == digest(location))) {
                 archive.setGeneration(location.getGeneration())
                         .setLocationDigest(digest(location))
-                        .setInfoDigest(infoDigest)
-                        .setCursorsDigest(cursorsDigest)
+                        .setInfoDigest(digests.summary())
+                        .setCursorsDigest(digests.cursors())
+                        .setProgressDigest(digests.progress())
                         .setInfoMs(nowMillis);
             }
         });

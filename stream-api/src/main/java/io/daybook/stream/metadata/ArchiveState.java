@@ -3,7 +3,9 @@ package io.daybook.stream.metadata;
 import io.daybook.base.Internal;
 import io.daybook.stream.ArchiveStatus;
 import io.daybook.stream.metadata.proto.ArchiveRecord;
+import io.daybook.stream.metadata.proto.GarbageCopy;
 import io.daybook.stream.metadata.proto.StreamRecord;
+import io.daybook.stream.metadata.proto.WriterState;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
@@ -59,6 +61,41 @@ public final class ArchiveState {
         return Math.max(
                 stream.head(),
                 uncopied.isEmpty() ? stream.endOfEnded() : uncopied.get(0).startOffset());
+    }
+
+    /**
+     * Returns the offset up to which the archive has all records. Unlike {@link #copiedOffset}, it does not move back
+     * when copied segments are merged or compacted, because their copies stay until the replacement has its own.
+     */
+    public static long archivedOffset(StreamMetadata stream) {
+        long replacedEnd = stream.stored().getArchive().getGarbageList().stream()
+                .mapToLong(GarbageCopy::getEndOffset)
+                .reduce(0, Math::max);
+        return Math.max(
+                stream.head(),
+                uncopied(stream).stream()
+                        .filter(segment -> segment.lineage().version() == 0 || segment.endOffset() > replacedEnd)
+                        .mapToLong(SegmentInfo::startOffset)
+                        .findFirst()
+                        .orElseGet(stream::endOfEnded));
+    }
+
+    /** Returns the segment from which the next owner restores the state of the producers, or null. */
+    public static @Nullable SegmentInfo newestClosed(StreamMetadata stream) {
+        return stream.segments().reversed().stream()
+                .filter(segment -> segment.state() == SegmentInfo.State.CLOSED)
+                .findFirst()
+                .orElse(null);
+    }
+
+    /** Returns the stored state after a closed segment, or null. It has no tail if the state was too large. */
+    public static @Nullable WriterState writerState(StreamMetadata stream, SegmentInfo segment) {
+        ArchiveRecord state = stream.stored().getArchive();
+        return state.hasWriterState()
+                        && state.getWriterState().getLedgerId()
+                                == segment.ledger().value()
+                ? state.getWriterState()
+                : null;
     }
 
     /** Returns whether archiving has failed, and so has a retry. */
@@ -123,7 +160,7 @@ public final class ArchiveState {
         }
         String failure = stream.stored().getArchive().getFailure();
         return new ArchiveStatus(
-                copiedOffset(stream),
+                archivedOffset(stream),
                 stream.segments().stream()
                         .filter(SegmentInfo::evicted)
                         .mapToLong(SegmentInfo::endOffset)

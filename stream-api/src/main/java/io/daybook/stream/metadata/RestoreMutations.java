@@ -37,13 +37,13 @@ public final class RestoreMutations {
      * How many epochs {@link #release} skips. An owner that wrote nothing leaves no trace on the bookies, so the last
      * epoch before the restore is unknown. A writer that resolves an append by its epoch must not find it reused.
      */
-    private static final long SKIPPED_EPOCHS = 1_000_000;
+    public static final long SKIPPED_EPOCHS = 1_000_000;
 
     /** The limit of the garbage list, to fit the stream's node. An operator must delete any further unused ledgers. */
     static final int GARBAGE_MAX = 10_000;
 
     /** The limit of the archive's garbage list. Any further unused copies stay in the archive, unlisted. */
-    private static final int GARBAGE_COPIES_MAX = 3_000;
+    public static final int GARBAGE_COPIES_MAX = 3_000;
 
     private RestoreMutations() {}
 
@@ -239,6 +239,7 @@ public final class RestoreMutations {
     private static void resetProgress(ArchiveRecord.Builder archive) {
         archive.clearInfoDigest()
                 .clearCursorsDigest()
+                .clearProgressDigest()
                 .clearInfoMs()
                 .clearRequestedOffset()
                 .clearFailure()
@@ -358,13 +359,40 @@ public final class RestoreMutations {
                                             .reduce(highestSeq, Math::max)
                                     + 1);
                     StreamRecord.Builder stored = current.stored().toBuilder();
-                    stored.getConfigBuilder().setWriters(AllowedWriters.ANY);
                     if (shortened) {
                         stored.setShortenedEnd(Math.min(
                                 shortenedEnd(current).orElse(Long.MAX_VALUE),
                                 Math.max(current.endOfEnded(), current.head())));
                     }
-                    next.stored = stored.build();
+                    next.stored = AppendBlocks.withWriters(stored);
+                }));
+    }
+
+    /** Returns a held form of {@code whole} with only its first {@code count} segments, which fit into one write. */
+    public static StreamMetadata heldPrefix(StreamMetadata whole, int count) {
+        return whole.with(next -> {
+            next.segments = new ArrayList<>(whole.segments().subList(0, count));
+            StreamRecord.Builder stored = next.stored.toBuilder();
+            stored.getConfigBuilder().setWriters(AllowedWriters.NONE_UNTIL_RECONCILED);
+            next.stored = stored.build();
+        });
+    }
+
+    /** Extends a {@link #heldPrefix} to {@code count} segments, and releases it if those are all. */
+    public static Mutation extendPrefix(StreamMetadata whole, int count) {
+        return restoring(
+                "extend-prefix",
+                RestoreMutations::isHeld,
+                current -> !isHeld(current),
+                current -> current.with(next -> {
+                    next.segments = new ArrayList<>(whole.segments().subList(0, count));
+                    next.head = whole.head();
+                    next.tail = whole.tail();
+                    next.nextSeq = whole.nextSeq();
+                    next.epoch = whole.epoch();
+                    if (count == whole.segments().size()) {
+                        next.stored = AppendBlocks.withWriters(next.stored.toBuilder());
+                    }
                 }));
     }
 

@@ -3,6 +3,8 @@ package io.daybook.stream.metadata;
 import static io.daybook.stream.metadata.StreamAccess.Condition.CONTESTED;
 import static io.daybook.stream.metadata.StreamAccess.Condition.DELETING;
 import static io.daybook.stream.metadata.StreamAccess.Condition.HELD;
+import static io.daybook.stream.metadata.StreamAccess.Condition.MOVING;
+import static io.daybook.stream.metadata.StreamAccess.Condition.REHEARSAL;
 import static io.daybook.stream.metadata.StreamAccess.Condition.SEALED;
 import static io.daybook.stream.metadata.StreamAccess.Condition.UNSUPPORTED;
 
@@ -30,6 +32,10 @@ public final class StreamAccess {
         HELD,
         /** Restored from a backup after which another stream had taken its name; see {@link ContestedName}. */
         CONTESTED,
+        /** Blocked for a planned move to another cluster; see {@link AppendBlocks}. */
+        MOVING,
+        /** Restored from the archive of another cluster, only to be read. */
+        REHEARSAL,
         /** A later release has marked the stream as requiring a writer feature that this release lacks. */
         UNSUPPORTED;
 
@@ -39,6 +45,8 @@ public final class StreamAccess {
                 case DELETING -> stream.state() == LifeState.DELETING;
                 case HELD -> RestoreMutations.isHeld(stream);
                 case CONTESTED -> ContestedName.isMarked(stream);
+                case MOVING -> AppendBlocks.isMoving(stream);
+                case REHEARSAL -> AppendBlocks.isRehearsal(stream);
                 case UNSUPPORTED -> !StreamMetadataFormat.writable(stream) && !RestoreMutations.isHeld(stream);
             };
         }
@@ -49,10 +57,10 @@ public final class StreamAccess {
      * reported. The second list makes the operation a no-op, because the caller will plan the work again later.
      */
     public enum Operation {
-        OPEN_WRITER(List.of(CONTESTED, SEALED, DELETING, HELD, UNSUPPORTED), List.of()),
+        OPEN_WRITER(List.of(CONTESTED, SEALED, DELETING, HELD, MOVING, REHEARSAL, UNSUPPORTED), List.of()),
 
         /** The write of a new ownership epoch. On a held stream, the claim itself fails as if it had lost a race. */
-        CLAIM(List.of(SEALED, DELETING), List.of()),
+        CLAIM(List.of(SEALED, DELETING, MOVING, REHEARSAL), List.of()),
 
         /**
          * A request, such as a read from an offset or a truncation, that may be meant for another stream of the same
@@ -73,10 +81,10 @@ public final class StreamAccess {
         UPDATE(List.of(DELETING), List.of()),
 
         /** Background work that depends on the list of segments, such as retention, compaction and archiving. */
-        MAINTAIN(List.of(DELETING), List.of(HELD)),
+        MAINTAIN(List.of(DELETING), List.of(HELD, REHEARSAL)),
 
         /** Recovers the segments of a writer that is gone, or starts a rewrite. Both need the writer features. */
-        WRITE_SEGMENTS(List.of(DELETING), List.of(HELD, UNSUPPORTED)),
+        WRITE_SEGMENTS(List.of(DELETING), List.of(HELD, REHEARSAL, UNSUPPORTED)),
 
         /** The bookkeeping of garbage, which continues until a deleted stream is purged. */
         TRACK_GARBAGE(List.of(), List.of());
@@ -139,6 +147,15 @@ public final class StreamAccess {
                 StreamException.Unavailable.notApplied(
                         "stream %s was restored from a backup%s".formatted(stream.name(), adviceIfHeld(operation)));
             case CONTESTED -> ContestedName.failure(stream);
+            case MOVING ->
+                StreamException.Unavailable.notApplied(
+                        "stream %s rejects appends, because it is moving to another cluster; connect to that cluster, or end the move with 'daybook archive run --cancel-final'"
+                                .formatted(stream.name()));
+            case REHEARSAL ->
+                new StreamException.Denied(
+                        Outcome.NOT_APPLIED,
+                        "stream %s rejects appends, because it was restored from an archive with --read-only; append to the original cluster"
+                                .formatted(stream.name()));
             case UNSUPPORTED ->
                 new StreamException.Unsupported(
                         "stream %s requires a writer feature that this version does not support; upgrade the client"

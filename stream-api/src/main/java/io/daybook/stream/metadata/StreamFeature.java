@@ -23,7 +23,13 @@ public enum StreamFeature {
     COMPACTION(Feature.FEATURE_COMPACTION),
 
     /** Segments can be stored in the archive, and then need no ledger. */
-    ARCHIVE(Feature.FEATURE_ARCHIVE);
+    ARCHIVE(Feature.FEATURE_ARCHIVE),
+
+    /**
+     * The newest closed segment of an active stream can be evicted. A writer without this feature then needs the
+     * archive, but can still open the stream, so only the namespace lists it.
+     */
+    FULL_EVICTION(Feature.FEATURE_FULL_EVICTION);
 
     private final Feature stored;
 

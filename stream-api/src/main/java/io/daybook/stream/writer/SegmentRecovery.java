@@ -1,7 +1,10 @@
 package io.daybook.stream.writer;
 
+import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
 import io.daybook.base.config.Durations;
 import io.daybook.base.error.ShellQuoting;
+import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Backoff;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
@@ -15,14 +18,18 @@ import io.daybook.ledger.LedgerException;
 import io.daybook.ledger.LedgerReader;
 import io.daybook.ledger.OpenOptions;
 import io.daybook.stream.StreamException;
+import io.daybook.stream.metadata.ArchiveState;
 import io.daybook.stream.metadata.SegmentEnding;
 import io.daybook.stream.metadata.SegmentInfo;
 import io.daybook.stream.metadata.StreamMetadata;
 import io.daybook.stream.metadata.StreamMetadataStore;
+import io.daybook.stream.metadata.proto.TailRecord;
+import io.daybook.stream.metadata.proto.WriterState;
 import io.daybook.stream.record.BatchHeader;
 import io.daybook.stream.record.ControlRecord;
 import io.daybook.stream.record.RecordBatch;
 import io.daybook.stream.record.TailState;
+import io.daybook.stream.record.proto.SnapshotBody;
 import io.daybook.stream.source.SegmentSource;
 import io.daybook.stream.source.SegmentSources;
 import java.time.Duration;
@@ -45,6 +52,9 @@ public final class SegmentRecovery {
     private static final Duration LOST_PRODUCERS_TIMEOUT = Duration.ofSeconds(10);
     private static final Duration STEP_BACK_TIMEOUT = Duration.ofSeconds(10);
     private static final int STEP_BACK_ENTRIES_MAX = 8;
+    /** Every reader loads the metadata, and the stream's node is limited to 512 KiB. */
+    private static final int KEPT_PRODUCERS_BYTES_MAX = 64 << 10;
+
     private static final Backoff BACKOFF = Backoff.exponential(Duration.ofMillis(100), Duration.ofSeconds(2));
 
     private final LedgerClient ledgers;
@@ -171,6 +181,10 @@ public final class SegmentRecovery {
      */
     public Promise<Tail> tailAfter(SegmentInfo segment) {
         if (segment.state() == SegmentInfo.State.CLOSED) {
+            WriterState kept = ArchiveState.writerState(metadata, segment);
+            if (kept != null && kept.hasTail()) {
+                return Async.on(loop, () -> loop.completed(decode(kept, segment)));
+            }
             return segment.lastEntry() < 0
                     ? loop.completed(recordedTail(new ProducerTable(clock)))
                     : tailOfClosed(segment);
@@ -181,7 +195,62 @@ public final class SegmentRecovery {
         }
         SegmentInfo source = metadata.segments().get(index);
         return (source.state() == SegmentInfo.State.LOST ? tailAt(source, 0) : tailAfter(source))
-                .thenApply(result -> recordedTail(result.producers()));
+                // The metadata lacks the fencing token if it was restored from the archive of an earlier release.
+                .thenApply(result -> new Tail(
+                        withFence(
+                                metadata.tail().at(metadata.endOfEnded()),
+                                result.state().fence()),
+                        result.producers()));
+    }
+
+    /** Reads the state after a closed segment, in the form in which the metadata stores it. */
+    public Promise<WriterState> writerStateAfter(SegmentInfo segment) {
+        return tailAfter(segment).thenApply(tail -> {
+            WriterState.Builder kept =
+                    WriterState.newBuilder().setLedgerId(segment.ledger().value());
+            ByteString producers = SnapshotBody.newBuilder()
+                    .addAllProducers(tail.producers().snapshot(List.of()))
+                    .build()
+                    .toByteString();
+            if (producers.size() <= KEPT_PRODUCERS_BYTES_MAX) {
+                kept.setProducers(producers)
+                        .getTailBuilder()
+                        .setNextOffset(tail.state().nextOffset())
+                        .setTimestamp(tail.state().timestamp())
+                        .setTxid(tail.state().txid())
+                        .setFence(tail.state().fence())
+                        .setMaxEventTime(tail.state().maxEventTime());
+            }
+            return kept.build();
+        });
+    }
+
+    private Tail decode(WriterState kept, SegmentInfo segment) {
+        ProducerTable producers = new ProducerTable(clock);
+        try {
+            producers.load(SnapshotBody.parseFrom(kept.getProducers()).getProducersList());
+        } catch (InvalidProtocolBufferException malformed) {
+            throw new StreamException.Corrupt(
+                    "cannot decode the producers in the metadata of stream " + metadata.name(), malformed);
+        }
+        TailRecord tail = kept.getTail();
+        return new Tail(
+                new TailState(
+                        segment.endOffset(),
+                        tail.getTimestamp(),
+                        tail.getTxid(),
+                        Math.max(tail.getFence(), metadata.tail().fence()),
+                        tail.getMaxEventTime()),
+                producers);
+    }
+
+    private static TailState withFence(TailState state, long fence) {
+        return new TailState(
+                state.nextOffset(),
+                state.timestamp(),
+                state.txid(),
+                Math.max(state.fence(), fence),
+                state.maxEventTime());
     }
 
     private Tail recordedTail(ProducerTable producers) {

@@ -212,7 +212,7 @@ public final class ProxyProcess implements AutoCloseable {
         Janitor janitor = Namespaces.lookAfter(published, cluster, ledgers).join();
         closers.push(janitor::close);
         janitor.start(config.rewrite());
-        janitor.archiveNamespace(groups);
+        janitor.archiveNamespace(groups, namespace);
         NamespaceMetrics namespaceMetrics = new NamespaceMetrics(
                 namespace, groups, published.namespace(), config.scan(), janitor::isActive, lagLoop);
         closers.push(namespaceMetrics::close);

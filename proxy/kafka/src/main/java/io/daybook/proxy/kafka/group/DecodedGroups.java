@@ -192,7 +192,8 @@ final class DecodedGroups {
                         partition,
                         topic.partitions().get(partition).id(),
                         commit.value().offset(),
-                        commit.value().commitTimestamp());
+                        commit.value().commitTimestamp(),
+                        commit.value().metadata());
                 offsets.computeIfAbsent(new TopicById(commit.key().group(), topic.id()), key -> new HashMap<>())
                         .put(partition, offset);
             }

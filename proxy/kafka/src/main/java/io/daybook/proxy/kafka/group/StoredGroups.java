@@ -1,5 +1,6 @@
 package io.daybook.proxy.kafka.group;
 
+import io.daybook.base.Internal;
 import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
@@ -10,12 +11,19 @@ import io.daybook.namespace.summary.GroupSource;
 import io.daybook.proxy.grouplog.GroupLogEditor;
 import io.daybook.proxy.grouplog.GroupLogReader;
 import io.daybook.proxy.grouplog.GroupRecord;
+import io.daybook.proxy.kafka.api.Topic;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamId;
+import io.daybook.stream.metadata.proto.ArchiveGroupOffset;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.common.protocol.MessageUtil;
+import org.apache.kafka.coordinator.group.generated.OffsetCommitKey;
+import org.apache.kafka.coordinator.group.generated.OffsetCommitValue;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -29,6 +37,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class StoredGroups implements GroupSource {
     private static final int PARALLELISM = 8;
+    private static final short COMMIT_VERSION_WITH_TOPIC_ID = 4;
 
     /** Creates the source of a proxy. */
     public static final class Factory implements GroupSource.Provider {
@@ -84,6 +93,37 @@ public final class StoredGroups implements GroupSource {
                     return resolve(decoded).thenApply(groups -> decoded.corrections(topics, shortened));
                 },
                 loop);
+    }
+
+    /**
+     * Stores offsets from an archive, except where a group already has one in that partition.
+     *
+     * @param byTopic the offsets by the id of their topic's partition 0
+     * @return a future with the number of stored offsets
+     * @hidden
+     */
+    @Internal
+    public CompletableFuture<Integer> addMissingOffsets(Map<StreamId, List<ArchiveGroupOffset>> byTopic) {
+        Map<Integer, List<GroupRecord>> byShard = new TreeMap<>();
+        byTopic.forEach((topic, offsets) -> offsets.forEach(
+                offset -> byShard.computeIfAbsent(GroupShard.indexOf(offset.getGroup()), shard -> new ArrayList<>())
+                        .add(commit(topic, offset))));
+        return GroupLogEditor.addMissing(namespace, byShard, loop);
+    }
+
+    private GroupRecord commit(StreamId topic, ArchiveGroupOffset offset) {
+        return new GroupRecord(
+                MessageUtil.toCoordinatorTypePrefixedBytes(new OffsetCommitKey()
+                        .setGroup(offset.getGroup())
+                        .setTopic(offset.getTopic())
+                        .setPartition(offset.getPartition())),
+                MessageUtil.toVersionPrefixedBytes(
+                        COMMIT_VERSION_WITH_TOPIC_ID,
+                        new OffsetCommitValue()
+                                .setTopicId(Topic.idOf(topic))
+                                .setOffset(offset.getOffset())
+                                .setMetadata(offset.getMetadata())
+                                .setCommitTimestamp(loop.clock().millis())));
     }
 
     private Promise<ConsumerGroups> resolve(DecodedGroups decoded) {

@@ -1,0 +1,160 @@
+package io.daybook.namespace.retention;
+
+import io.daybook.base.Internal;
+import io.daybook.base.exec.Loop;
+import io.daybook.base.exec.Promise;
+import io.daybook.base.seam.MetaStore;
+import io.daybook.namespace.archive.ArchiveCatalog;
+import io.daybook.namespace.metadata.NamespaceLayout;
+import io.daybook.namespace.metadata.NodeContent;
+import io.daybook.namespace.metadata.StreamNodes;
+import io.daybook.namespace.summary.ConsumerGroups;
+import io.daybook.namespace.summary.GroupSource;
+import io.daybook.stream.StreamException;
+import io.daybook.stream.StreamId;
+import io.daybook.stream.archive.Archive;
+import io.daybook.stream.archive.ArchiveFormat;
+import io.daybook.stream.metadata.proto.AccessRecord;
+import io.daybook.stream.metadata.proto.ArchiveGroupOffset;
+import io.daybook.stream.metadata.proto.ArchiveNamespace;
+import io.daybook.stream.metadata.proto.MoveRecord;
+import io.daybook.stream.metadata.proto.NamespacePolicy;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.BooleanSupplier;
+import java.util.stream.Collectors;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Reads and writes the archive's object {@code namespace}, which has a namespace's defaults, access rules and group
+ * offsets, and the ids of its archived streams.
+ *
+ * <p>Thread safety: confined to the archive's loop.
+ *
+ * @hidden
+ */
+@Internal
+public final class NamespaceObject {
+    private static final Logger LOG = LoggerFactory.getLogger(NamespaceObject.class);
+    private static final int PARALLELISM = 8;
+
+    private final MetaStore store;
+    private final NamespaceLayout layout;
+    private final Archive archive;
+    private final GroupSource groups;
+    private final Loop loop;
+
+    /** @param groups {@link GroupSource#NONE} keeps the stored offsets */
+    public NamespaceObject(MetaStore store, NamespaceLayout layout, Archive archive, GroupSource groups) {
+        this.store = store;
+        this.layout = layout;
+        this.archive = archive;
+        this.groups = groups;
+        this.loop = archive.loop();
+    }
+
+    /** Reads the object. Completes with the default instance if it is missing or damaged. */
+    public static Promise<ArchiveNamespace> read(Archive archive) {
+        return archive.checkIdentity()
+                .thenCompose(right -> archive.read(ArchiveFormat.NAMESPACE, ArchiveNamespace.parser()))
+                .recover(StreamException.class, failure -> {
+                    if (!Archive.isDamage(failure)) {
+                        throw failure;
+                    }
+                    LOG.debug("the archive has no usable namespace object: {}", failure.getMessage());
+                    return ArchiveNamespace.getDefaultInstance();
+                });
+    }
+
+    /**
+     * Writes the object if its content has changed, and completes with what the archive then has.
+     *
+     * @param wanted is asked just before the write
+     */
+    public Promise<ArchiveNamespace> update(NamespacePolicy policy, BooleanSupplier wanted) {
+        return read(archive)
+                .thenCompose(before -> withSettings(before, policy)
+                        .thenCombine(
+                                listStreams(),
+                                (next, streams) -> next.toBuilder()
+                                        .clearStreamIds()
+                                        .addAllStreamIds(streams)
+                                        .build())
+                        .thenCompose(next -> next.equals(before)
+                                ? loop.completed(before)
+                                : archive.checkOwnership().thenCompose(owned -> {
+                                    ArchiveNamespace dated = next.toBuilder()
+                                            .setWrittenMs(loop.clock().millis())
+                                            .build();
+                                    return wanted.getAsBoolean()
+                                            ? archive.write(ArchiveFormat.NAMESPACE, dated)
+                                                    .thenApply(done -> dated)
+                                            : loop.completed(before);
+                                })));
+    }
+
+    /** Returns {@code before} with the current value of everything that needs no request to the archive. */
+    Promise<ArchiveNamespace> withSettings(ArchiveNamespace before, NamespacePolicy policy) {
+        ArchiveNamespace.Builder next = ArchiveNamespace.newBuilder()
+                .setWrittenMs(before.getWrittenMs())
+                .addAllStreamIds(before.getStreamIdsList());
+        if (policy.hasDefaults()) {
+            next.setDefaults(policy.getDefaults());
+        }
+        if (policy.getMove().getPhase() == MoveRecord.Phase.FINAL) {
+            next.setFinalMark(policy.getMove().getFinalMark());
+        }
+        return store.getLinearizable(layout.access(), loop)
+                .thenAccept(node -> {
+                    AccessRecord access =
+                            NodeContent.parse(AccessRecord.parser(), node, "the access rules in " + layout.access());
+                    next.addAllRules(access.getRulesList()).addAllRevocations(access.getRevocationsList());
+                })
+                .thenCompose(done -> readOffsets(before))
+                .thenApply(offsets -> next.addAllOffsets(offsets).build());
+    }
+
+    /** Lists the streams that both the archive and the namespace have, without reading any of them. */
+    private Promise<List<Long>> listStreams() {
+        Set<StreamId> existing = new HashSet<>();
+        return deletedStreams()
+                .thenCompose(deleted -> new ArchiveCatalog(archive)
+                        .streams()
+                        .thenCompose(archived -> new StreamNodes(store, layout)
+                                .forEachWhile(loop, PARALLELISM, () -> !archived.isEmpty(), id -> {
+                                    existing.add(id);
+                                    return loop.completed(null);
+                                })
+                                .thenApply(done -> archived.stream()
+                                        .filter(id -> existing.contains(id) && !deleted.contains(id.value()))
+                                        .map(StreamId::value)
+                                        .toList())));
+    }
+
+    /** Returns the ids of the streams in the trash, whose objects are about to be deleted. */
+    Promise<Set<Long>> deletedStreams() {
+        return store.childrenOrEmpty(layout.trashDirectory(), loop)
+                .thenApply(names ->
+                        names.stream().map(name -> StreamId.parse(name).value()).collect(Collectors.toSet()));
+    }
+
+    /** Reads the group offsets. A proxy without a Kafka port cannot, so it keeps the offsets in {@code before}. */
+    private Promise<List<ArchiveGroupOffset>> readOffsets(ArchiveNamespace before) {
+        if (groups == GroupSource.NONE) {
+            return loop.completed(before.getOffsetsList());
+        }
+        return loop.<ConsumerGroups>adopt(groups.read())
+                .thenApply(read -> read.offsets().stream()
+                        .map(each -> ArchiveGroupOffset.newBuilder()
+                                .setGroup(each.group().name())
+                                .setTopic(each.topic())
+                                .setPartition(each.partition())
+                                .setStreamId(each.streamId().value())
+                                .setOffset(each.offset())
+                                .setMetadata(each.metadata())
+                                .build())
+                        .toList());
+    }
+}
