@@ -155,7 +155,7 @@ final class ArchitectureTest {
             "namespace.ownership.. namespace.retention.. namespace.access..",
             "namespace.client.. replica",
             "backup",
-            "backup.reconcile..",
+            "backup.reconcile.. backup.archive..",
             "migrate.source",
             "migrate.copy migrate.reader",
             // metrics and administration

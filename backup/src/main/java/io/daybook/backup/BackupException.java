@@ -1,6 +1,6 @@
 package io.daybook.backup;
 
-/** Thrown when a backup cannot be taken or loaded in the current state of the metadata store. */
+/** Thrown when a backup, a restore or a move is not possible in the current state of the cluster. */
 public final class BackupException extends RuntimeException {
     private static final long serialVersionUID = 1;
 
@@ -15,7 +15,7 @@ public final class BackupException extends RuntimeException {
 
     private final Kind kind;
 
-    BackupException(Kind kind, String message) {
+    public BackupException(Kind kind, String message) {
         super(message);
         this.kind = kind;
     }

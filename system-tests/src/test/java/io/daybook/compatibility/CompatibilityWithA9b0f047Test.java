@@ -84,6 +84,24 @@ final class CompatibilityWithA9b0f047Test {
     }
 
     @Test
+    void restoresOldArchiveIntoANewCluster() throws Exception {
+        Fixture.unpack(COMMIT, directory);
+        try (EmbeddedBookies bookies = EmbeddedBookies.start(3);
+                Daybook client = Daybook.connect(bookies.uri().toString())) {
+            daybook("archive", "restore", directory.resolve("archive").toString(), "--yes", "--metadata=" + bookies.uri());
+
+            assertThat(read(client, "table")).containsSubsequence("2:c=3", "3:a=4", "5:d=6", "6:c=7");
+            ProxyConfig config = ProxyConfig.builder().kafka(KafkaPortConfig.at(0)).build();
+            try (ProxyProcess proxy = ProxyProcess.start(ProxyProcess.Config.of(bookies.uri(), config))) {
+                assertThat(consume(proxy)).isEqualTo(ORDERS);
+            }
+            try (LogWriter writer = client.openWriter("orders")) {
+                assertThat(writer.append("new").firstOffset()).isEqualTo(ORDERS.size() + (1L << 32));
+            }
+        }
+    }
+
+    @Test
     void readsOldDataAndKeepsItsSettings() throws Exception {
         try (EmbeddedBookies bookies = Fixture.unpack(COMMIT, directory).start()) {
             MetadataUri uri = bookies.uri();

@@ -3,6 +3,7 @@ package io.daybook.backup.reconcile;
 import io.daybook.backup.reconcile.FoundSegment.End;
 import io.daybook.backup.reconcile.FoundSegment.Marker;
 import io.daybook.ledger.LedgerId;
+import io.daybook.stream.ArchivePolicy;
 import io.daybook.stream.metadata.RestoreMutations;
 import io.daybook.stream.metadata.SegmentInfo;
 import io.daybook.stream.metadata.SegmentInfo.State;
@@ -86,9 +87,17 @@ record ChainPlan(
      * @param mayLackCopies whether missing records may have been evicted to objects that the store lacks, so that only
      *     a recorded truncation explains them
      * @param sealedOffset where the stream was sealed, or -1
+     * @param copiedOffset how far the copies go according to the stream's {@code info}, or {@link #UNKNOWN} if that
+     *     object should exist, but cannot be read
+     * @param evicted the ledgers for which a copy stands in
      */
-    record Archived(long head, boolean mayLackCopies, long sealedOffset) {
+    record Archived(long head, boolean mayLackCopies, long sealedOffset, long copiedOffset, Set<LedgerId> evicted) {
+        static final long UNKNOWN = -1;
         static final Archived NOTHING = new Archived(0, false, -1);
+
+        Archived(long head, boolean mayLackCopies, long sealedOffset) {
+            this(head, mayLackCopies, sealedOffset, 0, Set.of());
+        }
     }
 
     /**
@@ -351,6 +360,11 @@ record ChainPlan(
             Link last = links.isEmpty() ? null : links.getLast();
             End lastEntry = last == null ? null : last.end();
             long offset = Math.max(knownEnd > end && !kept.isEmpty() ? knownEnd : end, head);
+            long copied = evidence.archived().copiedOffset();
+            if (copied > offset) {
+                losses.add("no bookie and no copy has the offsets %d to %d, which were archived".formatted(offset, copied - 1));
+                offset = copied;
+            }
             long sealed = evidence.archived().sealedOffset();
             if (sealed >= offset) {
                 if (sealed > offset) {
@@ -361,6 +375,10 @@ record ChainPlan(
             } else if (lastEntry != null && lastEntry.marker() == Marker.ROLL && evidence.mayLackRecords()) {
                 losses.add("no bookie has the segment that starts at offset " + end);
                 offset = Math.max(offset, end + UpkeepMutations.LOST_OFFSETS);
+            } else if (copied == Archived.UNKNOWN && mayContinueInArchive(last)) {
+                losses.add("any records from offset %d on may have been only in the archive, which lacks the stream's info"
+                        .formatted(offset));
+                offset += UpkeepMutations.LOST_OFFSETS;
             } else if (evidence.mayLackRecords()
                     && stream.state() == LifeState.ACTIVE
                     && (lastEntry == null || lastEntry.marker() != Marker.SEAL)) {
@@ -375,6 +393,22 @@ record ChainPlan(
                 links.add(new Link(knownSeq + 1, null, null, end, offset));
                 end = offset;
             }
+        }
+
+        /** The newest segment can be evicted too, so the bookies show the stream's end only if they have its ledger. */
+        private boolean mayContinueInArchive(@Nullable Link last) {
+            if (stream.state() != LifeState.ACTIVE) {
+                return false;
+            }
+            if (last == null) {
+                ArchivePolicy policy = stream.config().archive();
+                return policy.enabled() && (policy.keepLocal() != null || policy.keepLocalSize() != null);
+            }
+            FoundSegment segment = last.segment();
+            return segment == null
+                    || !segment.isPresent()
+                    || segment.depleted()
+                    || evidence.archived().evicted().contains(segment.ledger());
         }
 
         ChainPlan finish() {

@@ -68,6 +68,11 @@ final class StreamCopies {
     private @Nullable StreamRecord info;
     private long head;
 
+    /** How far the copies go according to the {@code info}, and the number of the generation that has written it. */
+    private long copiedOffset;
+
+    private long infoGeneration;
+
     /** Whether the bookies have a ledger of the stream that they have not begun to delete. */
     private boolean hasLedger;
 
@@ -126,6 +131,8 @@ final class StreamCopies {
                 .thenCompose(done -> catalog.info(id)
                         .thenAccept(found -> {
                             copies.info = found.getStream();
+                            copies.copiedOffset = found.getCopiedOffset();
+                            copies.infoGeneration = ArchiveCatalog.generationOf(found);
                             copies.head =
                                     Math.max(copies.head, found.getStream().getHead());
                         })
@@ -344,8 +351,22 @@ final class StreamCopies {
                 .anyMatch(segment -> !segment.evicted() && segment.state() != SegmentInfo.State.LOST);
         boolean purged = !hasObjects() && hadLedgers && !hasLedger;
         boolean mayLackCopies = archive == null ? uncertain : !isDeleted() && !purged;
+        // The info of a cluster that this one has replaced describes another history.
+        boolean infoCounts = mayLackCopies
+                && infoGeneration >= ArchiveFormat.generationNumber(stream.stored().getArchive().getGeneration());
         return new ChainPlan.Archived(
-                head, mayLackCopies, info != null && info.hasSealedOffset() ? info.getSealedOffset() : -1);
+                head,
+                mayLackCopies,
+                info != null && info.hasSealedOffset() ? info.getSealedOffset() : -1,
+                info == null && mayLackCopies && (hasObjects() || hadSegments(stream) || archive == null)
+                        ? ChainPlan.Archived.UNKNOWN
+                        : infoCounts ? copiedOffset : 0,
+                Set.copyOf(evicted));
+    }
+
+    /** A new stream has no objects until a worker has visited it. */
+    private static boolean hadSegments(StreamMetadata stream) {
+        return !stream.segments().isEmpty();
     }
 
     /** Returns an examined segment with the places that have it. */

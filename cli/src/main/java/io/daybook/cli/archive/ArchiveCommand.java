@@ -7,5 +7,11 @@ import picocli.CommandLine.Command;
 @Command(
         name = "archive",
         description = "Manages the archive, which keeps closed segments in a bucket or a directory.",
-        subcommands = {ArchiveInit.class, ArchiveStatusCommand.class, ArchiveRun.class, ArchiveCheck.class})
+        subcommands = {
+            ArchiveInit.class,
+            ArchiveStatusCommand.class,
+            ArchiveRun.class,
+            ArchiveCheck.class,
+            ArchiveRestoreCommand.class
+        })
 public final class ArchiveCommand extends CommandGroup {}

@@ -1,9 +1,13 @@
 package io.daybook.cli.archive;
 
+import io.daybook.backup.archive.PlannedMove;
 import io.daybook.base.error.ShellQuoting;
 import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Futures;
+import io.daybook.base.seam.ObjectStoreException;
+import io.daybook.base.seam.SecureEntropy;
 import io.daybook.base.time.SystemClock;
+import io.daybook.cli.backup.BackupCalls;
 import io.daybook.cli.connection.ConnectedCommand;
 import io.daybook.cli.connection.Connection;
 import io.daybook.cli.connection.JanitorWatch;
@@ -23,6 +27,7 @@ import io.daybook.stream.metadata.RestoreMutations;
 import io.daybook.stream.metadata.StreamMetadata;
 import io.daybook.stream.metadata.proto.ArchiveRecord;
 import io.daybook.stream.metadata.proto.Duty;
+import java.io.IOException;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -32,13 +37,14 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
 /** {@code daybook archive run}: stores a request in each stream, and waits until the workers have ended them. */
 @Command(
         name = "run",
         description = {
-            "Archives streams up to their current tails, and waits for the result. It closes their open segments, copies them, and evicts what is due.",
+            "Archives streams up to their current tails, and waits for the result. It closes their open segments, copies them, and evicts what is due. Without NAME, it also archives the defaults, the access rules and the offsets of Kafka groups.",
             "A proxy or janitor does the work, and continues if this command is interrupted. Exits with 5 if none is running, and with 1 if the archiving of a stream fails."
         },
         footer = {"", "Example: daybook archive run orders"})
@@ -59,6 +65,17 @@ final class ArchiveRun extends ConnectedCommand {
             description = "the name of a stream, or of a topic with all its partitions (default: all archived streams)")
     private @Nullable String name;
 
+    @Option(
+            names = "--final",
+            description =
+                    "block all appends, archive everything, and mark the archive as complete, for 'archive restore --no-gap' in another cluster")
+    private boolean finalRun;
+
+    @Option(
+            names = "--cancel-final",
+            description = "remove the marks of --final from the archive, and admit appends again")
+    private boolean cancelFinal;
+
     private int exitCode = ExitCode.OK;
 
     /** A request to copy the offsets from {@code start} up to {@code tail}. */
@@ -67,38 +84,109 @@ final class ArchiveRun extends ConnectedCommand {
     @Override
     protected void check() {
         namespace.check();
+        if (finalRun && cancelFinal) {
+            throw new CommandFailure(ExitCode.USAGE, "specify either --final or --cancel-final");
+        }
+        if ((finalRun || cancelFinal) && name != null) {
+            throw new CommandFailure(
+                    ExitCode.USAGE, "--final and --cancel-final apply to the whole namespace; omit NAME");
+        }
     }
 
     @Override
-    protected int run(Connection connection) {
+    protected int run(Connection connection) throws IOException {
         try (ArchiveSession session = new ArchiveSession(connection, namespace);
                 Namespace opened = connection.namespace(namespace.root, namespace.name)) {
-            List<StreamId> streams = name == null ? enabledStreams(session) : enabledStreams(session.find(name));
-            checkWorkers(session);
-            List<Pending> requests = new ArrayList<>();
-            for (StreamId id : streams) {
-                attempt(id, () -> requests.add(request(session, opened, id)));
-            }
-            List<StreamMetadata> archived = new ArrayList<>();
-            long total = requests.stream()
-                    .mapToLong(request -> request.tail() - request.start())
-                    .sum();
-            try (Progress progress = new Progress("archiving", "records", total, SystemClock.INSTANCE)) {
-                long done = 0;
-                for (Pending request : requests) {
-                    long before = done;
-                    attempt(
-                            request.stream(),
-                            () -> archived.add(follow(session, request, copied -> progress.reach(before + copied))));
-                    done += request.tail() - request.start();
-                }
-            }
-            List<ArchiveRow> rows = new ArrayList<>(session.rows(archived));
-            rows.sort(ArchiveRow.BY_NAME);
-            if (!rows.isEmpty()) {
-                output.print(new Table<>(ArchiveRow.class, rows));
+            if (finalRun) {
+                runFinal(connection, session, opened);
+            } else if (cancelFinal) {
+                cancelFinal(session, opened);
+            } else if (name != null) {
+                archive(enabledStreams(session.find(name)), session, opened);
+            } else {
+                archiveAll(session, opened);
             }
             return exitCode;
+        }
+    }
+
+    private void archiveAll(ArchiveSession session, Namespace opened) {
+        List<StreamId> streams = enabledStreams(session);
+        if (streams.isEmpty()) {
+            throw new CommandFailure(
+                    ExitCode.REFUSED,
+                    "archiving is off for all streams; run 'daybook stream config NAME --archive on'");
+        }
+        archive(streams, session, opened);
+        if (exitCode == ExitCode.OK) {
+            try {
+                session.updateNamespaceObject(opened);
+            } catch (ObjectStoreException | StreamException failure) {
+                // Only the janitor needs access to the store for the records.
+                System.err.println(
+                        "warning: cannot archive the defaults, access rules and group offsets now; the janitor does so within 15 minutes: "
+                                + failure.getMessage());
+            }
+        }
+    }
+
+    private void runFinal(Connection connection, ArchiveSession session, Namespace opened) throws IOException {
+        checkWorkers(session);
+        PlannedMove move = session.move(opened);
+        BackupCalls.await(move.block(
+                connection.ledgers(),
+                connection.writerConfig().upkeep(),
+                connection.checkedClock(),
+                new SecureEntropy()));
+        System.err.println("appends are blocked until you run 'daybook archive run --cancel-final'");
+        archive(enabledStreams(session), session, opened);
+        if (exitCode == ExitCode.OK) {
+            BackupCalls.await(move.markFinal());
+            System.err.printf(
+                    "the archive is final; in the new cluster, run: daybook archive restore %s --no-gap --yes%n",
+                    ShellQuoting.quote(session.location()));
+        }
+    }
+
+    private void cancelFinal(ArchiveSession session, Namespace opened) throws IOException {
+        if (!session.policy().hasMove()) {
+            System.err.println("appends are not blocked; nothing to do");
+            return;
+        }
+        checkWorkers(session);
+        PlannedMove move = session.move(opened);
+        BackupCalls.await(move.unmark());
+        archive(enabledStreams(session), session, opened);
+        if (exitCode == ExitCode.OK) {
+            BackupCalls.await(move.unblock());
+            System.err.println("streams accept appends again; discard any copy of the archive that has the final mark");
+        }
+    }
+
+    private void archive(List<StreamId> streams, ArchiveSession session, Namespace opened) {
+        checkWorkers(session);
+        List<Pending> requests = new ArrayList<>();
+        for (StreamId id : streams) {
+            attempt(id, () -> requests.add(request(session, opened, id)));
+        }
+        List<StreamMetadata> archived = new ArrayList<>();
+        long total = requests.stream()
+                .mapToLong(request -> request.tail() - request.start())
+                .sum();
+        try (Progress progress = new Progress("archiving", "records", total, SystemClock.INSTANCE)) {
+            long done = 0;
+            for (Pending request : requests) {
+                long before = done;
+                attempt(
+                        request.stream(),
+                        () -> archived.add(follow(session, request, copied -> progress.reach(before + copied))));
+                done += request.tail() - request.start();
+            }
+        }
+        List<ArchiveRow> rows = new ArrayList<>(session.rows(archived, opened));
+        rows.sort(ArchiveRow.BY_NAME);
+        if (!rows.isEmpty()) {
+            output.print(new Table<>(ArchiveRow.class, rows));
         }
     }
 
@@ -127,11 +215,6 @@ final class ArchiveRun extends ConnectedCommand {
                     }
                 },
                 (id, failure) -> ids.add(id));
-        if (ids.isEmpty()) {
-            throw new CommandFailure(
-                    ExitCode.REFUSED,
-                    "archiving is off for all streams; run 'daybook stream config NAME --archive on'");
-        }
         return ids;
     }
 

@@ -2,10 +2,12 @@ package io.daybook.cli.backup;
 
 import io.daybook.backup.BackupException;
 import io.daybook.backup.Reporter;
+import io.daybook.backup.archive.ArchivedOffsets;
 import io.daybook.backup.reconcile.Findings;
 import io.daybook.backup.reconcile.LedgerOutcome;
 import io.daybook.backup.reconcile.Reconciliation;
 import io.daybook.backup.reconcile.RestoreOptions;
+import io.daybook.base.error.DaybookException;
 import io.daybook.base.error.FileReason;
 import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Promise;
@@ -27,6 +29,7 @@ import io.daybook.namespace.metadata.NamespaceLayout;
 import io.daybook.namespace.retention.JanitorConfig;
 import io.daybook.proxy.kafka.group.StoredGroups;
 import io.daybook.stream.StreamId;
+import io.daybook.stream.metadata.proto.ArchiveGroupOffset;
 import io.daybook.stream.writer.WriterConfig;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -63,7 +66,7 @@ public final class BackupCalls {
     }
 
     /** Waits for an operation, and translates its failures. */
-    static <T extends @Nullable Object> T await(Promise<T> operation) throws IOException {
+    public static <T extends @Nullable Object> T await(Promise<T> operation) throws IOException {
         try {
             return operation.join();
         } catch (CompletionException failure) {
@@ -185,7 +188,39 @@ public final class BackupCalls {
             }
         }
         reconciliation.finish().join();
+        // Group streams can be created only once no stream is held.
+        if (options.acceptDataLoss() && !options.archiveLost() && findings.count(LedgerOutcome.HELD) == 0) {
+            reconciliation.namespaces().forEach(path -> addArchivedOffsets(connection, new NamespaceLayout(path)));
+        }
         return findings;
+    }
+
+    /** The group streams may be lost with the bookies, and the janitor would replace the offsets in the archive. */
+    private static void addArchivedOffsets(Connection connection, NamespaceLayout layout) {
+        try {
+            Map<StreamId, List<ArchiveGroupOffset>> offsets = ArchivedOffsets.read(
+                            connection.store(), layout, connection.archiveConfig(), connection.loop())
+                    .join();
+            if (offsets.isEmpty()) {
+                return;
+            }
+            try (Namespace namespace = connection.namespace(layout.streamRoot(), layout.name())) {
+                int added = new StoredGroups(namespace, connection.loop())
+                        .addMissingOffsets(offsets)
+                        .join();
+                if (added > 0) {
+                    System.err.printf(
+                            "restored %d offsets of Kafka groups in %s from the archive%n", added, layout.root());
+                }
+            }
+        } catch (CompletionException failure) {
+            if (!(Futures.cause(failure) instanceof DaybookException known)) {
+                throw failure;
+            }
+            System.err.printf(
+                    "warning: cannot restore the offsets of the Kafka groups in %s from the archive: %s; repeat this command before you start their consumers or resume garbage collection%n",
+                    layout.root(), known.getMessage());
+        }
     }
 
     private static void correctOffsets(Connection connection, NamespaceLayout layout, Map<StreamId, Long> shortened) {

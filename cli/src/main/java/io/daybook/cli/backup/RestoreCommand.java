@@ -1,15 +1,18 @@
 package io.daybook.cli.backup;
 
+import io.daybook.backup.BackedUpNamespace;
 import io.daybook.backup.BackupFormat;
 import io.daybook.backup.BackupLoader;
 import io.daybook.backup.BackupLoader.Target;
 import io.daybook.backup.BackupSummary;
+import io.daybook.backup.archive.ArchiveRestoreOptions;
 import io.daybook.backup.reconcile.Findings;
 import io.daybook.backup.reconcile.LedgerOutcome;
 import io.daybook.backup.reconcile.Reconciliation;
 import io.daybook.backup.reconcile.RestoreOptions;
 import io.daybook.base.error.FileReason;
 import io.daybook.base.exec.Loop;
+import io.daybook.base.objects.ObjectStores;
 import io.daybook.cli.connection.ConnectedCommand;
 import io.daybook.cli.connection.Connection;
 import io.daybook.cli.output.Table;
@@ -22,6 +25,8 @@ import io.daybook.ledger.metadata.ClusterLayout;
 import io.daybook.ledger.metadata.RestoreReports;
 import io.daybook.ledger.metadata.Rollback;
 import io.daybook.namespace.StreamName;
+import io.daybook.namespace.metadata.NamespaceLayout;
+import io.daybook.stream.metadata.proto.ArchiveRestoreRecord.Mode;
 import java.io.IOException;
 import java.io.InputStream;
 import java.nio.channels.Channels;
@@ -48,6 +53,7 @@ import picocli.CommandLine.Parameters;
         description = {
             "Loads a backup of the metadata into an empty ZooKeeper, and adds the newer records that the bookies and the archive hold to their streams. Prints what has become of each newer ledger.",
             "With --in-place, does the same for a ZooKeeper that was started from a copy of its own files.",
+            "With --bookies-lost, restores the backup's namespaces from their archives into a new cluster, as 'archive restore' does. Streams that were not archived come back empty.",
             "Exits with 7 while streams are held, which means that they reject writers. Run the command again to continue."
         },
         footer = {"", "Example: daybook cluster restore metadata.backup --dry-run"})
@@ -109,8 +115,34 @@ public final class RestoreCommand extends ConnectedCommand {
                     "never change the archive, because the bookies are copies of those of a cluster that still uses it; 'archive init --take-over' ends this")
     private boolean archiveReadOnly;
 
+    @Option(
+            names = "--bookies-lost",
+            description =
+                    "all bookies are lost too, and this is a new cluster with running bookies; --accept-data-loss then accepts an incomplete archive, and --archive-read-only makes a rehearsal")
+    private boolean bookiesLost;
+
+    @Option(
+            names = "--archive",
+            paramLabel = "LOCATION",
+            description = "with --bookies-lost, where the archive of the backup's only namespace is now")
+    private @Nullable String archive;
+
     @Override
     protected void check() {
+        if (archive != null && !bookiesLost) {
+            throw new CommandFailure(ExitCode.USAGE, "--archive applies only to --bookies-lost");
+        }
+        if (bookiesLost
+                && (inPlace
+                        || loadOnly
+                        || archiveLost
+                        || wait != null
+                        || !bookies.isEmpty()
+                        || !decommissioned.isEmpty())) {
+            throw new CommandFailure(
+                    ExitCode.USAGE,
+                    "--bookies-lost uses only the backup and the archive; omit --in-place, --load-only, --archive-lost, --wait, --bookie and --decommissioned");
+        }
         if (inPlace == (file != null)) {
             throw new CommandFailure(ExitCode.USAGE, "specify either a FILE or --in-place");
         }
@@ -174,6 +206,9 @@ public final class RestoreCommand extends ConnectedCommand {
         try (FileChannel channel = open(file)) {
             BackupSummary backup = BackupFormat.verify(fromStart(channel));
             System.err.println("verified the backup of " + backup.describe());
+            if (bookiesLost) {
+                return restoreFromArchives(connection, channel, backup);
+            }
             BackupLoader loader = new BackupLoader(connection.store(), connection.uri(), backup, connection.loop());
             Target target = BackupCalls.await(loader.inspect());
             if (target != Target.LOADED) {
@@ -196,6 +231,40 @@ public final class RestoreCommand extends ConnectedCommand {
                             .formatted(isStandardInput(file) ? "standard input" : file, FileReason.of(failure)),
                     failure);
         }
+    }
+
+    private int restoreFromArchives(Connection connection, FileChannel channel, BackupSummary backup)
+            throws IOException {
+        String moved = archive;
+        if (moved != null && backup.namespaces().size() != 1) {
+            throw new CommandFailure(
+                    ExitCode.USAGE,
+                    "--archive needs a backup with one namespace, but this one has %s; run 'daybook archive restore LOCATION --namespace NAME --yes' for each"
+                            .formatted(backup.namespaces()));
+        }
+        Mode mode = archiveReadOnly ? Mode.REHEARSAL : Mode.DISASTER;
+        int exitCode = ExitCode.OK;
+        for (String path : backup.namespaces()) {
+            NamespaceLayout layout = new NamespaceLayout(path);
+            BackedUpNamespace namespace = BackedUpNamespace.read(fromStart(channel), layout);
+            String uri = moved != null
+                    ? CommandFailure.checkUsage(() -> ObjectStores.normalize(moved))
+                    : namespace.policy().getArchive().getUri();
+            if (uri.isEmpty()) {
+                System.err.printf(
+                        "%s is not restored, because it has no archive in the backup; if it has got one since, add --archive LOCATION%n",
+                        path);
+                exitCode =
+                        namespace.streams().isEmpty() && backup.namespaces().size() > 1 ? exitCode : ExitCode.PROBLEMS;
+                continue;
+            }
+            boolean dryRun = !confirm.proceed(RestoreFromArchive.action(uri, mode));
+            System.err.printf("namespace %s, from %s%n", path, uri);
+            ArchiveRestoreOptions options = new ArchiveRestoreOptions(uri, mode, dryRun, acceptDataLoss, namespace);
+            exitCode = Math.max(
+                    exitCode, RestoreFromArchive.run(connection, layout.streamRoot(), layout.name(), options, output));
+        }
+        return exitCode;
     }
 
     private static boolean isStandardInput(Path file) {
@@ -288,7 +357,7 @@ public final class RestoreCommand extends ConnectedCommand {
         }
         if (held > 0) {
             System.err.println(
-                    "held streams reject writers; start all bookies or put missing objects back, and run the command again, or add --accept-data-loss; an unreadable archive has its own row above");
+                    "held streams reject writers; start all bookies or put missing objects back, and run the command again, or add --accept-data-loss; if all bookies are lost, start a new cluster and use --bookies-lost; an unreadable archive has its own row above");
             return ExitCode.PROBLEMS;
         }
         if (!dryRun) {

@@ -19,6 +19,9 @@ import io.daybook.ledger.metadata.RestoreReports;
 import io.daybook.ledger.metadata.RestoreState;
 import io.daybook.ledger.metadata.Rollback;
 import io.daybook.ledger.metadata.Versioned;
+import io.daybook.namespace.metadata.NamespaceFeatures;
+import io.daybook.namespace.metadata.NamespaceLayout;
+import io.daybook.stream.metadata.proto.ArchiveRestoreRecord;
 import java.util.List;
 import java.util.SortedMap;
 import picocli.CommandLine.Command;
@@ -62,6 +65,7 @@ final class ResumeGcCommand extends ConnectedCommand {
         try (RepairAccess access = connection.retryingRepairs()) {
             Reconciliation reconciliation = BackupCalls.reconciliation(
                     connection, access, List.of(), client.read().streams());
+            reconciliation.namespaces().forEach(path -> checkArchiveRestore(connection, new NamespaceLayout(path)));
             Findings findings = reconciliation.check().join();
             // Only the restore examines all streams, and waits for all bookies.
             if (rolledBack && !reconciliation.namespaces().isEmpty()) {
@@ -85,6 +89,19 @@ final class ResumeGcCommand extends ConnectedCommand {
             }
         }
         return ExitCode.OK;
+    }
+
+    private static void checkArchiveRestore(Connection connection, NamespaceLayout layout) {
+        ArchiveRestoreRecord restore = new NamespaceFeatures(connection.store(), layout, connection.loop())
+                .currentPolicy()
+                .join()
+                .getRestore();
+        if (restore.getPhase() == ArchiveRestoreRecord.Phase.FILLING) {
+            throw new CommandFailure(
+                    ExitCode.REFUSED,
+                    "the restore of %s from the archive %s has not finished; repeat its command first"
+                            .formatted(layout.root(), restore.getLocation().getUri()));
+        }
     }
 
     /**

@@ -65,7 +65,7 @@ final class ArchiveUriOption {
         AtomicBoolean affected = new AtomicBoolean();
         try (NettyLoops threads = NettyLoops.start("db-client", 1, SystemClock.INSTANCE);
                 Namespace namespace = ArchiveCatalog.open(
-                                location, config, threads.loops().of(0))
+                                location, config, threads.loops().of(0), warn)
                         .thenApply(archive ->
                                 new ArchiveNamespace(archive, warn.andThen(problem -> affected.set(true)), warn))
                         .join()) {

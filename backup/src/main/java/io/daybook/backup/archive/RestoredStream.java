@@ -1,0 +1,50 @@
+package io.daybook.backup.archive;
+
+import com.google.protobuf.ByteString;
+import io.daybook.stream.StreamId;
+import io.daybook.stream.metadata.StreamMetadata;
+import io.daybook.stream.metadata.StreamMetadataFormat;
+import io.daybook.stream.metadata.proto.CursorRecord;
+import io.daybook.stream.metadata.proto.StreamRecord;
+import io.daybook.stream.metadata.proto.TopicSettings;
+import java.util.List;
+import java.util.Map;
+
+/**
+ * A stream that a restore is about to create. Its metadata is serialized, because the plan of a large namespace would
+ * not fit into the heap otherwise.
+ *
+ * @param stored a {@link StreamRecord} with all segments, whose name and topic do not count
+ * @param archivedEnd the offset after the archived records, beyond which no consumer may start
+ * @param highestLedger the highest ledger id that a segment or a copy has
+ */
+record RestoredStream(
+        StreamId id,
+        String name,
+        long createdMillis,
+        TopicSettings topic,
+        ByteString stored,
+        Map<String, CursorRecord> cursors,
+        long archivedEnd,
+        long highestLedger) {
+
+    /** Returns this stream with another name, or another place in a topic. */
+    RestoredStream named(String nextName, TopicSettings nextTopic) {
+        return new RestoredStream(id, nextName, createdMillis, nextTopic, stored, cursors, archivedEnd, highestLedger);
+    }
+
+    /** Returns the id of partition 0 of the stream's topic. */
+    StreamId topicId() {
+        return topic.getPartition() == 0 ? id : new StreamId(topic.getFirstStreamId());
+    }
+
+    StreamMetadata metadata() {
+        StreamRecord.Builder stream = StreamMetadataFormat.parse(stored.toByteArray()).toBuilder()
+                .setName(name)
+                .clearTopic();
+        if (!topic.equals(TopicSettings.getDefaultInstance())) {
+            stream.setTopic(topic);
+        }
+        return StreamMetadataFormat.decode(stream.build(), List.of());
+    }
+}
