@@ -65,6 +65,15 @@ final class ClusterArchive {
         Catalog.NAMES.forEach(name -> operator.archive(name, archive.anyPolicy()));
     }
 
+    boolean exists() {
+        return locationLog != null;
+    }
+
+    /** Reads the metadata of a stream directly from the simulated store. */
+    StreamMetadata metadata(StreamId stream) {
+        return Objects.requireNonNull(checks.metadata(stream));
+    }
+
     /** Returns the ledgers that have the archive's location. */
     List<Long> locationLedgers() {
         StreamMetadata log = locationLog == null ? null : checks.metadata(locationLog);

@@ -7,6 +7,7 @@ import io.daybook.base.seam.MetaStore;
 import io.daybook.namespace.client.NamespaceConfig;
 import io.daybook.namespace.metadata.NamespaceLayout;
 import io.daybook.namespace.metadata.StreamNodes;
+import io.daybook.namespace.summary.GroupSource;
 import io.daybook.namespace.retention.Janitor;
 import io.daybook.namespace.retention.JanitorConfig;
 import io.daybook.namespace.retention.RewriteLimits;
@@ -175,7 +176,7 @@ final class ClusterProxy {
         MetaStore store = client.store();
         Loop loop = client.loop();
         StreamNodes streamNodes = new StreamNodes(store, layout, config.recordSegmentsMax());
-        new Janitor(
+        Janitor janitor = new Janitor(
                         store,
                         layout,
                         streamNodes,
@@ -184,7 +185,8 @@ final class ClusterProxy {
                         config.archive(),
                         address(),
                         node.entropy(),
-                        loop)
-                .start(REWRITE_LIMITS);
+                        loop);
+        janitor.start(REWRITE_LIMITS);
+        janitor.archiveNamespace(GroupSource.NONE, client.namespace());
     }
 }

@@ -298,6 +298,9 @@ final class ClusterRun {
             if (reconciled == null) {
                 await(Invariant.SPACE_FREED, () -> storage.entryLogsLargerThan(EMPTY_BOOKIE_BYTES_MAX));
             }
+        } else if (archive.exists() && world.happens("disaster")) {
+            new Disaster(cluster, catalog, archive)
+                    .run(() -> Catalog.NAMES.forEach(name -> importer(name).append((int) random.between(2, 10))));
         }
     }
 

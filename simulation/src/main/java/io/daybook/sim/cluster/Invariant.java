@@ -33,7 +33,16 @@ enum Invariant {
     /** The archive alone yields a correct prefix of each stream. */
     ARCHIVE_COMPLETE("A3"),
     /** Once faults end, everything that is due is copied, evicted and deleted. */
-    ARCHIVE_PROGRESS("A6");
+    ARCHIVE_PROGRESS("A6"),
+
+    /** After a restore from the archive, every record that was in a listed copy is readable at its offset. */
+    COPIES_RESTORABLE("B1"),
+    /** A restore from the archive uses no offset for two records, and a planned move skips none. */
+    OFFSETS_UNIQUE("B2"),
+    /** A restored cursor is not beyond the archived records. */
+    CONSUMERS_MISS_NOTHING("B3"),
+    /** A rehearsal changes no object. */
+    REHEARSAL_READS("B4");
 
     private final String code;
 

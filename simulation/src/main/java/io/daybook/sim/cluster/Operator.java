@@ -11,6 +11,7 @@ import io.daybook.ledger.OpenOptions;
 import io.daybook.ledger.Replication;
 import io.daybook.namespace.archive.ArchiveSetup;
 import io.daybook.namespace.archive.LocationLog;
+import io.daybook.namespace.metadata.NamespaceFeatures;
 import io.daybook.namespace.metadata.NamespaceLayout;
 import io.daybook.namespace.metadata.SystemDirectory;
 import io.daybook.sim.SimRandom;
@@ -196,6 +197,9 @@ final class Operator {
                 "create the archive",
                 () -> setup.plan(SimArchive.URI, ArchiveSetup.Mode.KEEP)
                         .thenCompose(change -> setup.apply(change, client.namespace()))
+                        // A later restore expects the location on the bookies.
+                        .thenCompose(done -> LocationLog.catchUp(
+                                new NamespaceFeatures(store, layout, client.loop()), client.namespace(), client.loop()))
                         .thenCompose(done -> SystemDirectory.find(store, layout, LocationLog.STREAM, client.loop()))
                         .thenApply(Objects::requireNonNull)
                         .recover(MetaException.class, failure -> {
