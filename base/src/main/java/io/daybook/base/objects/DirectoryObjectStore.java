@@ -16,7 +16,7 @@ import java.nio.file.AccessDeniedException;
 import java.nio.file.DirectoryIteratorException;
 import java.nio.file.DirectoryNotEmptyException;
 import java.nio.file.DirectoryStream;
-import java.nio.file.FileAlreadyExistsException;
+import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.LinkOption;
 import java.nio.file.NoSuchFileException;
@@ -42,6 +42,9 @@ import org.slf4j.LoggerFactory;
  * <p>A put writes and syncs a temporary file in the root, renames it, and syncs the directories of its key. A crash can
  * leave the temporary file behind, which a put deletes a day later. The root is never created, because it may be a
  * missing mount. A key cannot also be the prefix of another key.
+ *
+ * <p>If the root has the setgid bit, the users of its group share the store; see {@link GroupPermissions}. Directories are
+ * then also created in the root, where they inherit its group, and are renamed once they have their permissions.
  *
  * <p>Thread safety: only this store's threads access files, so a mount that hangs blocks no caller.
  */
@@ -74,11 +77,12 @@ final class DirectoryObjectStore implements ObjectStore {
     public Promise<Void> put(String key, List<byte[]> parts, Loop loop) {
         ObjectArguments.checkKey(key);
         return submit("write " + key, loop, request -> {
-            Path temporary = root.resolve(DirectoryListings.TEMPORARY_PREFIX + UUID.randomUUID());
+            Path temporary = temporaryPath();
             Path file = root.resolve(key);
+            GroupPermissions group = new GroupPermissions(root);
             try {
-                write(temporary, parts, request);
-                rename(temporary, file);
+                write(temporary, parts, group, request);
+                rename(temporary, file, group);
             } finally {
                 Files.deleteIfExists(temporary);
             }
@@ -187,9 +191,15 @@ final class DirectoryObjectStore implements ObjectStore {
         }
     }
 
-    private void write(Path temporary, List<byte[]> parts, Pending<?> request) throws IOException {
+    private Path temporaryPath() {
+        return root.resolve(DirectoryListings.TEMPORARY_PREFIX + UUID.randomUUID());
+    }
+
+    private void write(Path temporary, List<byte[]> parts, GroupPermissions group, Pending<?> request)
+            throws IOException {
         try (FileChannel channel =
                 FileChannel.open(temporary, StandardOpenOption.CREATE_NEW, StandardOpenOption.WRITE)) {
+            group.grantOnFile(temporary);
             // The new file tells the time of the file server, whose clock may differ from ours.
             deleteStaleFiles(Files.getLastModifiedTime(temporary).toInstant());
             int unsynced = 0;
@@ -218,22 +228,39 @@ final class DirectoryObjectStore implements ObjectStore {
         request.reportProgress();
     }
 
-    /** Retries, because a delete in any process may remove a directory while it is still empty. */
-    private void rename(Path temporary, Path file) throws IOException {
+    /**
+     * Retries, because any process may create a directory first, or remove it while it is still empty. The JDK has no
+     * specific exception for a rename onto a directory that is in use.
+     */
+    private void rename(Path temporary, Path file, GroupPermissions group) throws IOException {
         for (int attempt = 1; ; attempt++) {
             try {
                 for (Path directory : parents(file)) {
                     if (!Files.isDirectory(directory)) {
-                        Files.createDirectory(directory);
+                        createDirectory(directory, group);
                     }
                 }
                 Files.move(temporary, file, StandardCopyOption.ATOMIC_MOVE);
                 return;
-            } catch (NoSuchFileException | FileAlreadyExistsException raced) {
-                if (attempt == RENAME_ATTEMPTS) {
+            } catch (FileSystemException raced) {
+                if (attempt == RENAME_ATTEMPTS || raced instanceof AccessDeniedException) {
                     throw raced;
                 }
             }
+        }
+    }
+
+    private void createDirectory(Path directory, GroupPermissions group) throws IOException {
+        if (!group.isShared()) {
+            Files.createDirectory(directory);
+            return;
+        }
+        Path temporary = Files.createDirectory(temporaryPath());
+        try {
+            group.grantOnDirectory(temporary);
+            Files.move(temporary, directory, StandardCopyOption.ATOMIC_MOVE);
+        } finally {
+            Files.deleteIfExists(temporary);
         }
     }
 

@@ -2,22 +2,33 @@ package io.daybook.base.objects;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.daybook.base.exec.Awaiting;
 import io.daybook.base.exec.Promise;
+import io.daybook.base.exec.ThreadLoop;
 import io.daybook.base.seam.ObjectStore;
 import io.daybook.base.seam.ObjectStoreContract;
 import io.daybook.base.seam.ObjectStoreException.Kind;
+import io.daybook.base.time.SystemClock;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 import java.nio.file.attribute.FileTime;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.List;
+import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 final class DirectoryObjectStoreTest extends ObjectStoreContract {
+    private static final int SHARED_MODE = Integer.parseInt("2770", 8);
+
     @TempDir
     Path root;
 
@@ -31,8 +42,56 @@ final class DirectoryObjectStoreTest extends ObjectStoreContract {
         return ObjectStores.INSTALLED.open(root.resolve("missing").toString(), null);
     }
 
+    @ParameterizedTest
+    @CsvSource({
+        "2770, rwxrwx---, rw-r-----",
+        "2755, rwxr-x---, rw-r-----",
+        "2700, rwx------, rw-------",
+        "0770, rwx------, rw-------"
+    })
+    void theGroupOfASetgidRootHasAccessWhateverTheUmask(String rootMode, String directoryMode, String fileMode)
+            throws Exception {
+        Files.setAttribute(root, "unix:mode", Integer.parseInt(rootMode, 8));
+        Process child = new ProcessBuilder(
+                        "sh",
+                        "-c",
+                        "umask 077; exec \"$@\"",
+                        "sh",
+                        Path.of(System.getProperty("java.home"), "bin", "java").toString(),
+                        "-XX:TieredStopAtLevel=1",
+                        "-cp",
+                        System.getProperty("java.class.path"),
+                        Writer.class.getName(),
+                        root.toString())
+                .redirectErrorStream(true)
+                .start();
+        String output = new String(child.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
+        assertThat(child.waitFor()).as(output).isZero();
+
+        assertThat(List.of(mode("a"), mode("a/b"), mode("a/b/c")))
+                .containsExactly(directoryMode, directoryMode, fileMode);
+    }
+
     @Test
-    void removesEmptyDirectoriesWithoutFailingConcurrentPuts() {
+    void concurrentPutsCreateTheSameSharedDirectories() throws IOException {
+        Files.setAttribute(root, "unix:mode", SHARED_MODE);
+        for (int round = 0; round < 20; round++) {
+            String prefix = round + "/a/b/";
+            IntStream.range(0, 8)
+                    .mapToObj(i -> store.put(prefix + i, List.of(), loop()))
+                    .toList()
+                    .forEach(this::await);
+            assertThat(keys(prefix)).hasSize(8);
+        }
+        assertThat(root).isDirectoryNotContaining("glob:**/" + DirectoryListings.TEMPORARY_PREFIX + "*");
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void removesEmptyDirectoriesWithoutFailingConcurrentPuts(boolean shared) throws IOException {
+        if (shared) {
+            Files.setAttribute(root, "unix:mode", SHARED_MODE);
+        }
         for (int i = 0; i < 20; i++) {
             Promise<Void> put = store.put("a/b/c", List.of(), loop());
             while (!put.isDone()) {
@@ -86,6 +145,22 @@ final class DirectoryObjectStoreTest extends ObjectStoreContract {
         } finally {
             FileChannel.open(pipe, StandardOpenOption.READ, StandardOpenOption.WRITE)
                     .close();
+        }
+    }
+
+    private String mode(String key) throws IOException {
+        return PosixFilePermissions.toString(Files.getPosixFilePermissions(root.resolve(key)));
+    }
+
+    /** Runs in a child JVM, because a JVM cannot change its umask. */
+    static final class Writer {
+        private Writer() {}
+
+        public static void main(String[] arguments) {
+            try (ThreadLoop loop = ThreadLoop.start("writer", SystemClock.INSTANCE);
+                    ObjectStore store = ObjectStores.INSTALLED.open(arguments[0], null)) {
+                Awaiting.real(store.put("a/b/c", List.of(), loop));
+            }
         }
     }
 }
