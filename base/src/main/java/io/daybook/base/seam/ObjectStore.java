@@ -50,6 +50,19 @@ public interface ObjectStore extends AutoCloseable {
     /** Deletes an object. Succeeds if the key is absent. */
     Promise<Void> delete(String key, Loop loop);
 
+    /** Returns whether large puts may fail although small ones succeed, as they do behind some HTTP gateways. */
+    default boolean mayLimitPuts() {
+        return false;
+    }
+
+    /**
+     * Returns what the responses so far have shown to be wrong with the store's configuration, each with its remedy.
+     * Sends no request.
+     */
+    default List<String> warnings() {
+        return List.of();
+    }
+
     /** Releases threads and connections. Pending and later requests fail with UNAVAILABLE. */
     @Override
     void close();

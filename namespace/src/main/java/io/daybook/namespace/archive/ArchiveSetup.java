@@ -467,7 +467,7 @@ public final class ArchiveSetup {
     }
 
     private Promise<Void> probe(ArchiveLocation location) {
-        return StoreProbe.run(location.getUri(), config, entropy, loop);
+        return StoreProbe.run(location.getUri(), config, entropy, loop).thenAccept(warnings -> warnings.forEach(onWarning));
     }
 
     /** The workers have used the previous store until now. */

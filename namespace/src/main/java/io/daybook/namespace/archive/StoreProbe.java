@@ -9,6 +9,7 @@ import io.daybook.stream.archive.ArchiveConfig;
 import io.daybook.stream.archive.ArchiveFormat;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
 
 /** Tests that a store accepts the four requests that an archive needs, and responds correctly. */
@@ -18,11 +19,17 @@ final class StoreProbe {
 
     private static final int RANGE_START = 3;
     private static final int RANGE_BYTES = 5;
+    // The size of a copy's objects. A small heap makes them smaller, but another process may write the copies.
+    private static final int LARGE_BYTES = 32 << 20;
+    private static final int PART_BYTES = 64 << 10;
 
     private StoreProbe() {}
 
-    /** Completes on {@code loop}, and fails with {@link ObjectStoreException}. */
-    static Promise<Void> run(String uri, ArchiveConfig config, Entropy entropy, Loop loop) {
+    /**
+     * Completes on {@code loop} with warnings about the store's configuration, or fails with
+     * {@link ObjectStoreException}.
+     */
+    static Promise<List<String>> run(String uri, ArchiveConfig config, Entropy entropy, Loop loop) {
         String prefix = PREFIX + ArchiveFormat.newId(entropy) + "/";
         String key = prefix + "object";
         byte[] content = key.getBytes(StandardCharsets.US_ASCII);
@@ -39,6 +46,8 @@ final class StoreProbe {
                                 .anyMatch(item -> item.key().equals(key) && item.bytes() == content.length),
                         uri,
                         "does not list a new object"))
+                .thenCompose(
+                        done -> store.mayLimitPuts() ? putLarge(store, uri, key, loop) : loop.<Void>completed(null))
                 .thenCompose(done -> store.delete(key, loop))
                 .thenCompose(done -> store.get(key, 0, 1, loop)
                         .thenApply(present -> false)
@@ -49,7 +58,27 @@ final class StoreProbe {
                             return true;
                         }))
                 .thenAccept(absent -> require(absent, uri, "still returns a deleted object"))
-                .whenComplete((done, failure) -> store.close());
+                .thenApply(done -> store.warnings())
+                .whenComplete((warnings, failure) -> store.close());
+    }
+
+    /** The object repeats one part, so that it needs little memory. */
+    private static Promise<Void> putLarge(ObjectStore store, String uri, String key, Loop loop) {
+        byte[] part = new byte[PART_BYTES];
+        for (int i = 0; i < part.length; i++) {
+            part[i] = (byte) (i % 251);
+        }
+        return store.put(key, Collections.nCopies(LARGE_BYTES / PART_BYTES, part), loop)
+                .recover(ObjectStoreException.class, failure -> {
+                    throw new ObjectStoreException(
+                            failure.kind(),
+                            ("the store accepts a small object, but not one of %d MiB, as copies have; a gateway must"
+                                            + " permit that size and respond to Expect: 100-continue (%s)")
+                                    .formatted(LARGE_BYTES >> 20, failure.getMessage()),
+                            failure);
+                })
+                .thenCompose(done -> store.get(key, LARGE_BYTES - PART_BYTES, PART_BYTES + 1, loop))
+                .thenAccept(end -> require(Arrays.equals(end, part), uri, "returns wrong bytes of a large object"));
     }
 
     private static void require(boolean condition, String uri, String problem) {
