@@ -1,88 +1,63 @@
 package io.daybook.s3;
 
 import io.daybook.base.error.FileReason;
-import io.daybook.base.exec.FailureHandler;
 import io.daybook.base.exec.Futures;
-import io.daybook.base.exec.Threads;
 import io.daybook.base.objects.ObjectRequests.Pending;
 import io.daybook.base.seam.ObjectStore;
 import io.daybook.base.seam.ObjectStoreException.Kind;
 import java.io.IOException;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.List;
+import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
-import java.util.function.Function;
+import java.util.function.BiFunction;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
-import software.amazon.awssdk.auth.credentials.AnonymousCredentialsProvider;
 import software.amazon.awssdk.auth.credentials.AwsCredentials;
-import software.amazon.awssdk.auth.credentials.DefaultCredentialsProvider;
 import software.amazon.awssdk.auth.credentials.StaticCredentialsProvider;
 import software.amazon.awssdk.awscore.AwsRequestOverrideConfiguration;
-import software.amazon.awssdk.awscore.defaultsmode.DefaultsMode;
-import software.amazon.awssdk.core.checksums.RequestChecksumCalculation;
-import software.amazon.awssdk.core.checksums.ResponseChecksumValidation;
-import software.amazon.awssdk.core.client.config.SdkAdvancedAsyncClientOption;
-import software.amazon.awssdk.core.exception.SdkException;
-import software.amazon.awssdk.http.nio.netty.NettyNioAsyncHttpClient;
-import software.amazon.awssdk.http.nio.netty.SdkEventLoopGroup;
-import software.amazon.awssdk.regions.Region;
 import software.amazon.awssdk.services.s3.S3AsyncClient;
-import software.amazon.awssdk.services.s3.S3AsyncClientBuilder;
 import software.amazon.awssdk.services.s3.model.ListObjectsV2Response;
+import software.amazon.awssdk.services.s3.model.PutObjectResponse;
 
 /** Translates requests to calls of the AWS SDK. Thread-safe; all methods may block. */
 final class S3Bucket implements AutoCloseable {
-    private static final int EVENT_LOOPS = 2;
-    private static final int CONNECTIONS_MAX = 64;
-    private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(5);
-
     private final S3Location location;
     private final @Nullable Path credentialsFile;
-    private final DefaultCredentialsProvider defaultCredentials =
-            DefaultCredentialsProvider.builder().build();
-    private final S3AsyncClient client;
+    private final Consumer<String> warnings;
+    private final boolean usesTls;
+    private final S3Trust trust;
+    private final S3Clients clients;
+    // Guarded by this. Only a bucket without a credentials file needs them.
+    private @Nullable S3DefaultCredentials defaultCredentials;
 
-    S3Bucket(S3Location location, @Nullable Path credentialsFile) {
+    /** @param warnings receives what responses show to be wrong with the bucket, on any thread */
+    S3Bucket(
+            S3Location location,
+            @Nullable Path credentialsFile,
+            Map<String, String> environment,
+            Consumer<String> warnings) {
         this.location = location;
         this.credentialsFile = credentialsFile;
-        NettyNioAsyncHttpClient.Builder http = NettyNioAsyncHttpClient.builder()
-                .eventLoopGroupBuilder(SdkEventLoopGroup.builder()
-                        .numberOfThreads(EVENT_LOOPS)
-                        .threadFactory(Threads.factory("db-s3-io", FailureHandler.logging())))
-                .maxConcurrency(CONNECTIONS_MAX)
-                .connectionTimeout(CONNECT_TIMEOUT)
-                // ObjectRequests times out transfers by their progress.
-                .readTimeout(Duration.ZERO)
-                .writeTimeout(Duration.ZERO);
-        S3AsyncClientBuilder builder = S3AsyncClient.builder()
-                .httpClientBuilder(http)
-                .region(Region.of(location.region()))
-                .defaultsMode(DefaultsMode.STANDARD)
-                .putAuthScheme(new S3HeaderSigning())
-                // Each request has its own credentials.
-                .credentialsProvider(AnonymousCredentialsProvider.create())
-                // Many compatible stores reject or misread chunks and trailing checksums.
-                .requestChecksumCalculation(RequestChecksumCalculation.WHEN_REQUIRED)
-                .responseChecksumValidation(ResponseChecksumValidation.WHEN_REQUIRED)
-                .serviceConfiguration(s3 -> s3.chunkedEncodingEnabled(false))
-                .asyncConfiguration(async ->
-                        async.advancedOption(SdkAdvancedAsyncClientOption.FUTURE_COMPLETION_EXECUTOR, Runnable::run));
-        if (location.endpoint() != null) {
-            builder.endpointOverride(location.endpoint()).forcePathStyle(true);
-        }
-        this.client = builder.build();
+        this.warnings = warnings;
+        this.usesTls = location.url().getScheme().equals("https");
+        String caBundle = environment.getOrDefault("AWS_CA_BUNDLE", "");
+        this.trust = new S3Trust(caBundle.isBlank() ? null : Path.of(caBundle));
+        this.clients = new S3Clients(location, new WebProxySettings(environment, System.getProperties()), trust);
     }
 
     void put(String key, List<byte[]> parts, Pending<Void> request) {
         S3Upload body = new S3Upload(parts, request::reportProgress);
         send(
                 request,
-                signed -> client.putObject(
+                (client, signed) -> client.putObject(
                         put -> put.overrideConfiguration(signed)
                                 .bucket(location.bucket())
                                 .key(location.prefix() + key)
+                                .serverSideEncryption(location.encryption())
+                                .ssekmsKeyId(location.kmsKey())
                                 .contentMD5(body.md5()),
                         body),
                 (response, failure) -> {
@@ -91,6 +66,7 @@ final class S3Bucket implements AutoCloseable {
                     } else if (response.eTag() == null) {
                         S3Failures.reportForeign(response, request);
                     } else {
+                        checkBucket(response);
                         request.complete(null);
                     }
                 });
@@ -100,7 +76,7 @@ final class S3Bucket implements AutoCloseable {
         S3Download body = new S3Download(position, lengthMax, request::reportProgress);
         send(
                 request,
-                signed -> client.getObject(
+                (client, signed) -> client.getObject(
                         get -> get.overrideConfiguration(signed)
                                 .bucket(location.bucket())
                                 .key(location.prefix() + key)
@@ -122,7 +98,7 @@ final class S3Bucket implements AutoCloseable {
     void list(String prefix, boolean directories, @Nullable String token, Pending<ObjectStore.Page> request) {
         send(
                 request,
-                signed -> client.listObjectsV2(list -> list.overrideConfiguration(signed)
+                (client, signed) -> client.listObjectsV2(list -> list.overrideConfiguration(signed)
                         .bucket(location.bucket())
                         .prefix(location.prefix() + prefix)
                         .delimiter(directories ? "/" : null)
@@ -143,7 +119,7 @@ final class S3Bucket implements AutoCloseable {
     void delete(String key, Pending<Void> request) {
         send(
                 request,
-                signed -> client.deleteObject(delete -> delete.overrideConfiguration(signed)
+                (client, signed) -> client.deleteObject(delete -> delete.overrideConfiguration(signed)
                         .bucket(location.bucket())
                         .key(location.prefix() + key)),
                 (response, failure) -> {
@@ -156,9 +132,25 @@ final class S3Bucket implements AutoCloseable {
     }
 
     @Override
-    public void close() {
-        try (defaultCredentials) {
-            client.close();
+    public synchronized void close() {
+        try (S3DefaultCredentials _ = defaultCredentials) {
+            clients.close();
+        }
+    }
+
+    private void checkBucket(PutObjectResponse response) {
+        // A bucket whose versioning is suspended sends the id "null", and deletes such versions.
+        String version = Objects.requireNonNullElse(response.versionId(), "");
+        if (!version.isEmpty() && !version.equals("null")) {
+            warnings.accept(
+                    ("the bucket %s has versioning enabled, so deleted records stay stored and billed; unless it"
+                                    + " has one, add a lifecycle rule with NoncurrentVersionExpiration and ExpiredObjectDeleteMarker")
+                            .formatted(location.bucket()));
+        }
+        String encryption = location.encryption();
+        if (encryption != null && !encryption.equals(response.serverSideEncryptionAsString())) {
+            warnings.accept("the store does not confirm sse=%s; check that it encrypts the objects of the bucket %s"
+                    .formatted(encryption, location.bucket()));
         }
     }
 
@@ -192,31 +184,23 @@ final class S3Bucket implements AutoCloseable {
 
     private <R> void send(
             Pending<?> request,
-            Function<AwsRequestOverrideConfiguration, CompletableFuture<R>> call,
+            BiFunction<S3AsyncClient, AwsRequestOverrideConfiguration, CompletableFuture<R>> call,
             BiConsumer<R, @Nullable Throwable> onOutcome) {
         AwsCredentials credentials;
         try {
-            // Reading the small file costs little beside a request, and misses no change.
-            credentials = credentialsFile == null
-                    ? defaultCredentials.resolveCredentials()
-                    : S3CredentialsFile.read(credentialsFile);
+            credentials = loadCredentials();
         } catch (IOException unusable) {
-            request.fail(
-                    Kind.DENIED, "client.archive.credentials-file is unusable: " + FileReason.of(unusable), unusable);
-            return;
-        } catch (SdkException missing) {
-            request.fail(
-                    Kind.DENIED,
-                    "no credentials were found; set client.archive.credentials-file, or AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY",
-                    missing);
+            request.fail(Kind.DENIED, FileReason.of(unusable), unusable.getCause());
             return;
         }
-        if (request.isDone()) {
-            return;
-        }
-        CompletableFuture<R> response = call.apply(AwsRequestOverrideConfiguration.builder()
+        AwsRequestOverrideConfiguration signed = AwsRequestOverrideConfiguration.builder()
                 .credentialsProvider(StaticCredentialsProvider.create(credentials))
-                .build());
+                .build();
+        S3AsyncClient client = clients.select(signed, request);
+        if (client == null || request.isDone()) {
+            return;
+        }
+        CompletableFuture<R> response = call.apply(client, signed);
         request.onFailure(() -> response.cancel(true));
         response.whenComplete((value, failure) -> {
             try {
@@ -225,5 +209,40 @@ final class S3Bucket implements AutoCloseable {
                 request.fail(Kind.UNAVAILABLE, "the response is malformed: " + malformed, malformed);
             }
         });
+    }
+
+    /** Also loads the CA certificates. Reading the small file costs little beside a request, and misses no change. */
+    private AwsCredentials loadCredentials() throws IOException {
+        if (credentialsFile == null) {
+            refreshTrust(null);
+            return defaultCredentials().resolve();
+        }
+        S3CredentialsFile file;
+        try {
+            file = S3CredentialsFile.read(credentialsFile);
+        } catch (IOException unusable) {
+            throw new IOException("client.archive.credentials-file is unusable: " + FileReason.of(unusable), unusable);
+        }
+        try {
+            refreshTrust(file.caBundle());
+        } catch (IOException unusable) {
+            throw new IOException(
+                    "the ca_bundle of %s is unusable: %s".formatted(credentialsFile, FileReason.of(unusable)),
+                    unusable);
+        }
+        return file.keys();
+    }
+
+    private synchronized S3DefaultCredentials defaultCredentials() {
+        if (defaultCredentials == null) {
+            defaultCredentials = new S3DefaultCredentials();
+        }
+        return defaultCredentials;
+    }
+
+    private void refreshTrust(@Nullable Path caBundle) throws IOException {
+        if (usesTls) {
+            trust.refresh(caBundle);
+        }
     }
 }

@@ -8,20 +8,21 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
 import software.amazon.awssdk.auth.credentials.AwsCredentials;
 import software.amazon.awssdk.auth.credentials.AwsSessionCredentials;
 
 /**
- * Reads the keys of the profile {@code default}, or of the only profile, from a file in the format of
- * {@code ~/.aws/credentials}. Unlike the parser of the SDK, this one never logs or reports any of the content.
+ * The profile {@code default}, or the only profile, of a file in the format of {@code ~/.aws/credentials}. Unlike the
+ * parser of the SDK, this one never logs or reports any of the content.
+ *
+ * @param caBundle the file with additional CA certificates, if any
  */
-final class S3CredentialsFile {
+record S3CredentialsFile(AwsCredentials keys, @Nullable Path caBundle) {
     private static final String DEFAULT_PROFILE = "default";
 
-    private S3CredentialsFile() {}
-
-    static AwsCredentials read(Path file) throws IOException {
+    static S3CredentialsFile read(Path file) throws IOException {
         Map<String, Map<String, String>> profiles = profiles(file);
         Map<String, String> profile =
                 profiles.size() == 1 ? profiles.values().iterator().next() : profiles.get(DEFAULT_PROFILE);
@@ -35,9 +36,11 @@ final class S3CredentialsFile {
         }
         String id = value(file, profile, "aws_access_key_id");
         String secret = value(file, profile, "aws_secret_access_key");
-        return profile.getOrDefault("aws_session_token", "").isEmpty()
+        AwsCredentials keys = profile.getOrDefault("aws_session_token", "").isEmpty()
                 ? AwsBasicCredentials.create(id, secret)
                 : AwsSessionCredentials.create(id, secret, value(file, profile, "aws_session_token"));
+        return new S3CredentialsFile(
+                keys, profile.containsKey("ca_bundle") ? file.resolveSibling(value(file, profile, "ca_bundle")) : null);
     }
 
     private static Map<String, Map<String, String>> profiles(Path file) throws IOException {

@@ -2,8 +2,13 @@ package io.daybook.s3;
 
 import io.daybook.base.objects.ObjectRequests.Pending;
 import io.daybook.base.seam.ObjectStoreException.Kind;
+import java.io.IOException;
 import java.net.UnknownHostException;
 import java.nio.channels.ClosedChannelException;
+import java.security.cert.CertPathBuilderException;
+import java.security.cert.CertPathValidatorException;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import software.amazon.awssdk.awscore.exception.AwsServiceException;
@@ -35,6 +40,11 @@ final class S3Failures {
         return failure instanceof AwsServiceException error && error.statusCode() == 416;
     }
 
+    /** Returns whether the failure is an error response, instead of a failure to get one. */
+    static boolean isResponse(Throwable failure) {
+        return failure instanceof AwsServiceException;
+    }
+
     static void report(Throwable failure, Pending<?> request) {
         if (failure instanceof AwsServiceException error) {
             String code = code(error);
@@ -44,26 +54,46 @@ final class S3Failures {
             String advice = full
                     ? "the store is full; add space, raise its quota, or truncate archived streams"
                     : advice(error.statusCode(), code, denied);
-            String response = ("HTTP " + error.statusCode() + " " + code).strip();
-            request.fail(denied ? Kind.DENIED : Kind.UNAVAILABLE, response + "; " + advice, null);
+            request.fail(denied ? Kind.DENIED : Kind.UNAVAILABLE, reason(failure) + "; " + advice, null);
             return;
         }
-        Throwable root = failure;
-        for (int depth = 0; depth < CAUSES_MAX && root.getCause() != null; depth++) {
-            root = root.getCause();
-        }
-        if (root instanceof ClosedChannelException) {
-            request.fail(
-                    Kind.UNAVAILABLE,
-                    "the connection was closed; check the endpoint, whether it uses http or https, and the store",
-                    null);
-            return;
+        String advice = causes(failure).getLast() instanceof ClosedChannelException
+                ? "check the endpoint, whether it uses http or https, and the store"
+                : "check the endpoint and the store";
+        request.fail(Kind.UNAVAILABLE, reason(failure) + "; " + advice, null);
+    }
+
+    /** Says what has failed. */
+    static String reason(Throwable failure) {
+        if (failure instanceof AwsServiceException error) {
+            return ("HTTP " + error.statusCode() + " " + code(error)).strip();
         }
         // The outer exceptions quote the responses to earlier attempts.
-        String reason = root instanceof UnknownHostException
-                ? "unknown host " + root.getMessage()
-                : Objects.requireNonNullElse(root.getMessage(), root.getClass().getSimpleName());
-        request.fail(Kind.UNAVAILABLE, reason + "; check the endpoint and the store", null);
+        List<Throwable> causes = causes(failure);
+        Throwable root = causes.getLast();
+        String message =
+                Objects.requireNonNullElse(root.getMessage(), root.getClass().getSimpleName());
+        return switch (root) {
+            case ClosedChannelException _ -> "the connection was closed";
+            case UnknownHostException _ -> "unknown host " + message;
+            case CertPathBuilderException _, CertPathValidatorException _ ->
+                "the store's certificate is not trusted (%s); name a private CA in AWS_CA_BUNDLE, or as ca_bundle in the credentials file"
+                        .formatted(message);
+            // The SDK does not report the status of the proxy's response.
+            case IOException _
+            when message.equals("Could not connect to proxy") ->
+                "the web proxy has refused the tunnel; check its rules and password, or add the store to NO_PROXY";
+            default -> message;
+        };
+    }
+
+    /** Returns the failure and its causes, outermost first. */
+    static List<Throwable> causes(Throwable failure) {
+        List<Throwable> causes = new ArrayList<>();
+        for (Throwable cause = failure; cause != null && causes.size() < CAUSES_MAX; cause = cause.getCause()) {
+            causes.add(cause);
+        }
+        return causes;
     }
 
     /** Reports a successful response that S3 would not have sent. */
@@ -82,7 +112,18 @@ final class S3Failures {
     }
 
     private static String advice(int status, String code, boolean denied) {
+        if (code.startsWith("KMS.")) {
+            return "check that the KMS key exists in this region and is enabled, and that the credentials may use it";
+        }
+        if (status == 413 || code.equals("EntityTooLarge")) {
+            return "raise the size limit for requests in the store or its gateway";
+        }
         return switch (code) {
+            case "AccessDenied" ->
+                "check the credentials, and that they may get, put, list and delete objects; a KMS key also needs"
+                        + " kms:GenerateDataKey and kms:Decrypt, and the bucket's policy may require sse= in the location";
+            // Alibaba OSS and Tencent COS send these.
+            case "SecondLevelDomainForbidden", "PathStyleDomainForbidden" -> "add addressing=virtual to the location";
             case "NoSuchBucket" -> "create the bucket, or correct its name";
             case "PermanentRedirect", "AuthorizationHeaderMalformed" -> "check the region";
             case "RequestTimeTooSkewed" -> "synchronize the clocks of this host and the store";

@@ -9,6 +9,9 @@ import io.daybook.base.seam.ObjectStore;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.CopyOnWriteArraySet;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.ThreadPoolExecutor;
 import org.jspecify.annotations.Nullable;
@@ -24,14 +27,19 @@ final class S3ObjectStore implements ObjectStore {
 
     private final S3Location location;
     private final @Nullable Path credentials;
+    private final Map<String, String> environment;
+    private final Set<String> warnings = new CopyOnWriteArraySet<>();
     private final ObjectRequests requests;
     private final ThreadPoolExecutor pool = Threads.elasticPool("db-s3", THREADS);
     // Guarded by this. Callers never take the lock, which is held while the SDK loads.
     private @Nullable S3Bucket bucket;
 
-    S3ObjectStore(S3Location location, @Nullable Path credentials, Duration idleTimeout) {
+    /** @param environment the variables that name web proxies and CA certificates */
+    S3ObjectStore(
+            S3Location location, @Nullable Path credentials, Map<String, String> environment, Duration idleTimeout) {
         this.location = location;
         this.credentials = credentials;
+        this.environment = environment;
         this.requests = new ObjectRequests(location.toString(), idleTimeout);
     }
 
@@ -72,6 +80,16 @@ final class S3ObjectStore implements ObjectStore {
     }
 
     @Override
+    public boolean mayLimitPuts() {
+        return true;
+    }
+
+    @Override
+    public List<String> warnings() {
+        return List.copyOf(warnings);
+    }
+
+    @Override
     public void close() {
         requests.close();
         pool.shutdownNow();
@@ -84,7 +102,7 @@ final class S3ObjectStore implements ObjectStore {
             throw new RejectedExecutionException("the client is closed");
         }
         if (bucket == null) {
-            bucket = new S3Bucket(location, credentials);
+            bucket = new S3Bucket(location, credentials, environment, warnings::add);
         }
         return bucket;
     }

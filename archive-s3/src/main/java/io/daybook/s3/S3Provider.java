@@ -23,6 +23,6 @@ public final class S3Provider implements ObjectStoreProvider {
 
     @Override
     public ObjectStore open(String location, @Nullable Path credentials) {
-        return new S3ObjectStore(S3Location.parse(URI.create(location)), credentials, IDLE_TIMEOUT);
+        return new S3ObjectStore(S3Location.parse(URI.create(location)), credentials, System.getenv(), IDLE_TIMEOUT);
     }
 }

@@ -194,7 +194,10 @@ final class S3BucketTest {
 
     private ObjectStore open(int port, Duration timeout) {
         return new S3ObjectStore(
-                S3Location.parse(URI.create("s3://bucket?endpoint=http://127.0.0.1:" + port)), credentials, timeout);
+                S3Location.parse(URI.create("s3://bucket?endpoint=http://127.0.0.1:" + port)),
+                credentials,
+                Map.of(),
+                timeout);
     }
 
     private static void respond(HttpExchange exchange, int status, String body, String... header) throws IOException {

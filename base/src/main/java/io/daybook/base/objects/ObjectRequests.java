@@ -83,6 +83,7 @@ public final class ObjectRequests implements AutoCloseable {
         private final String action;
         private final CompletableFuture<T> outcome = new CompletableFuture<>();
         private final AtomicInteger idleTicks = new AtomicInteger();
+        private volatile String route = "";
 
         private Pending(String action) {
             this.action = action;
@@ -91,6 +92,11 @@ public final class ObjectRequests implements AutoCloseable {
         /** Restarts the timeout. */
         public void reportProgress() {
             idleTicks.set(0);
+        }
+
+        /** Sets the words that follow the store's name in a failure, such as {@code through the web proxy HOST}. */
+        public void setRoute(String route) {
+            this.route = route;
         }
 
         public boolean isDone() {
@@ -103,8 +109,9 @@ public final class ObjectRequests implements AutoCloseable {
 
         /** Fails the request with a message that names the action, the store and the reason. */
         public void fail(Kind kind, String reason, @Nullable Throwable cause) {
+            String place = route.isEmpty() ? store : store + " " + route;
             outcome.completeExceptionally(
-                    new ObjectStoreException(kind, "cannot %s in %s: %s".formatted(action, store, reason), cause));
+                    new ObjectStoreException(kind, "cannot %s in %s: %s".formatted(action, place, reason), cause));
         }
 
         /** Runs {@code abort}, which must not block, once the request has failed or timed out. */
