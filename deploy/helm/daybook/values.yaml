@@ -37,11 +37,21 @@ credentials:
   secret: ""
   key: credentials
 
-# The Secret with the keys for an archive in S3, in the format of ~/.aws/credentials, and their name in the Secret.
-# Proxies, janitors and the tools pod mount it.
+# Access to an archive in S3. Only proxies, janitors and the tools pod get it.
 archive:
+  # The Secret with the keys, in the format of ~/.aws/credentials, and their name in the Secret.
   secret: ""
   key: credentials
+  # The Secret with the certificates of the store's private CA, in PEM format, and their name in the Secret.
+  caSecret: ""
+  caKey: ca.crt
+  # The service account of these pods, through which they can get a role instead of keys.
+  serviceAccount:
+    # An existing account, or the name of the one to create. The default for that is RELEASE-archive.
+    name: ""
+    create: false
+    # For the created account, such as eks.amazonaws.com/role-arn.
+    annotations: {}
 
 # The metadata URI of an external ZooKeeper, such as zk+hierarchical://zookeeper:2181/ledgers. If empty, the chart runs
 # its own ensemble.

@@ -30,6 +30,11 @@
 {{- if and $values.credentials.secret (contains "?credentials=" $values.metadata) }}
 {{- fail "credentials.secret adds ?credentials= to the metadata URI; remove it from `metadata`" }}
 {{- end }}
+{{- with ($values.archive).serviceAccount }}
+{{- if and .annotations (not .create) }}
+{{- fail "archive.serviceAccount.annotations apply only to an account that the chart creates; set archive.serviceAccount.create=true, or annotate your own account" }}
+{{- end }}
+{{- end }}
 
 {{- /* Services, probes and certificates depend on these settings. */}}
 {{- range $component, $port := dict "zookeeper" 2181 "bookie" 3181 "proxy" 3180 "janitor" 0 }}

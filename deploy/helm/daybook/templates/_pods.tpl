@@ -17,6 +17,13 @@ annotations: {{- toYaml . | nindent 2 }}
 {{ if has (last .) (list "proxy" "janitor" "tools") }}true{{ end }}
 {{- end }}
 
+{{/* The service account of the pods that use the archive, or nothing. The argument is the root context. */}}
+{{- define "daybook.archiveAccount" -}}
+{{- with (.Values.archive).serviceAccount }}
+{{- .name | default (ternary (include "daybook.name" (list $ "archive")) "" (not (empty .create))) }}
+{{- end }}
+{{- end }}
+
 {{/* The Secrets of a pod as a map from their directory below /run/daybook to the volume's source. */}}
 {{- define "daybook.secrets" -}}
 {{- $values := (first .).Values }}
@@ -48,6 +55,11 @@ archive:
   secretName: {{ quote $values.archive.secret }}
   items: [{key: {{ $values.archive.key | default "credentials" | quote }}, path: credentials}]
 {{- end }}
+{{- if and (include "daybook.usesArchive" .) ($values.archive).caSecret }}
+archive-ca:
+  secretName: {{ quote $values.archive.caSecret }}
+  items: [{key: {{ $values.archive.caKey | default "ca.crt" | quote }}, path: ca.crt}]
+{{- end }}
 {{- range $values.extraSecrets }}
 extra/{{ . }}: {secretName: {{ quote . }}}
 {{- end }}
@@ -63,6 +75,10 @@ extra/{{ . }}: {secretName: {{ quote . }}}
 {{- $root := first . }}
 {{- $section := get $root.Values (last .) -}}
 automountServiceAccountToken: false
+{{- if and (include "daybook.usesArchive" .) (include "daybook.archiveAccount" $root) }}
+{{- /* The token for a role is a volume of its own, which the cloud's webhook adds. */}}
+serviceAccountName: {{ include "daybook.archiveAccount" $root | quote }}
+{{- end }}
 # Otherwise Kubernetes sets DAYBOOK_PROXY_PORT to the service's address, which Daybook would read as a setting.
 enableServiceLinks: false
 securityContext:
@@ -133,6 +149,9 @@ volumeMounts:
 env:
   - name: POD
     valueFrom: {fieldRef: {fieldPath: metadata.name}}
+  {{- if and (include "daybook.usesArchive" .) ((first .).Values.archive).caSecret }}
+  - {name: AWS_CA_BUNDLE, value: /run/daybook/archive-ca/ca.crt}
+  {{- end }}
   {{- with (get (first .).Values (last .)).env }}
   {{- toYaml . | nindent 2 }}
   {{- end }}

@@ -40,6 +40,7 @@ class ChartSchemaTest {
                     + "zookeeper.antiAffinity=required,bookie.journalClass=fast,bookie.nodeSelector.disk=ssd,"
                     + "bookie.tolerations[0].operator=Exists,bookie.podAnnotations.team=logs,bookie.zoneAware=true,"
                     + "proxy.env[0].name=DAYBOOK_LOG_LEVEL,proxy.env[0].value=INFO,janitor.namespaces={default,Other_1},"
+                    + "archive.caSecret=ca,archive.serviceAccount.create=true,archive.serviceAccount.annotations.role=r,"
                     + "extraSecrets={sasl.password},client.settings.window-entries=1000000";
 
     @TempDir

@@ -31,6 +31,7 @@ class ChartValuesTest {
                 PLAINTEXT + ",bookie.zoneAware=true,bookie.settings.labels=zone=a | remove the zone",
                 PLAINTEXT + ",bookie.zoneAware=true,client.settings.zone=a | remove the zone",
                 PLAINTEXT + ",externalZooKeeper.tlsSecret=s | applies only if",
+                PLAINTEXT + ",archive.serviceAccount.annotations.role=r | archive.serviceAccount.create=true",
                 PLAINTEXT + ",zookeeper.replicas=2 | replicas",
                 PLAINTEXT + ",janitor.replicas=0 | replicas",
                 PLAINTEXT + ",bookie.replica=4 | replica"
@@ -157,6 +158,50 @@ class ChartValuesTest {
                 .allSatisfy(file -> assertThat(file).contains("policy: zone-aware"));
         assertThat(chart.named("try-tools", "Deployment").toString())
                 .contains("\"DAYBOOK_CLIENT_PLACEMENT_POLICY\",\"value\":\"zone-aware\"");
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            value = {
+                "archive.serviceAccount.name=mine | mine | 0",
+                "archive.serviceAccount.create=true,archive.serviceAccount.annotations.role=r | try-archive | 1",
+                "archive.serviceAccount.create=true,archive.serviceAccount.annotations.role=r,archive.serviceAccount.name=mine | mine | 1"
+            })
+    void givesTheArchivesAccountOnlyToProxiesJanitorsAndTools(String values, String account, int created)
+            throws Exception {
+        RenderedChart chart = RenderedChart.of(CERT_MANAGER, "backup.claim=backups", values);
+
+        assertThat(chart.all("StatefulSet", "Deployment", "CronJob"))
+                .filteredOn(each -> each.findValue("serviceAccountName") != null)
+                .allMatch(each -> each.findValue("serviceAccountName").asText().equals(account))
+                .extracting(RenderedChart::nameOf)
+                .containsExactlyInAnyOrder("try-proxy", "try-janitor", "try-tools");
+        assertThat(chart.all("ServiceAccount")).hasSize(created).allSatisfy(each -> {
+            assertThat(RenderedChart.nameOf(each)).isEqualTo(account);
+            assertThat(each.at("/metadata/annotations/role").asText()).isEqualTo("r");
+        });
+    }
+
+    @Test
+    void givesTheArchivesAuthorityOnlyToProxiesJanitorsAndTools() throws Exception {
+        RenderedChart before = RenderedChart.of(CERT_MANAGER, "backup.claim=backups");
+        RenderedChart chart =
+                RenderedChart.of(CERT_MANAGER, "backup.claim=backups,archive.caSecret=ca,archive.caKey=pem");
+
+        assertThat(before.toString()).doesNotContain("serviceAccountName", "AWS_CA_BUNDLE");
+        assertThat(chart.resources())
+                .filteredOn(each -> !before.resources().contains(each))
+                .allSatisfy(each -> {
+                    assertThat(each.at("/spec/template/spec/volumes").toString())
+                            .contains("\"secretName\":\"ca\"", "{\"key\":\"pem\",\"path\":\"ca.crt\"}");
+                    assertThat(each.at("/spec/template/spec/containers/0").toString())
+                            .contains(
+                                    "\"mountPath\":\"/run/daybook/archive-ca\"",
+                                    "\"AWS_CA_BUNDLE\",\"value\":\"/run/daybook/archive-ca/ca.crt\"");
+                })
+                .extracting(RenderedChart::nameOf)
+                .containsExactlyInAnyOrder("try-proxy", "try-janitor", "try-tools");
     }
 
     @Test
