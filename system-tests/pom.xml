@@ -75,6 +75,11 @@
       <type>test-jar</type>
       <scope>test</scope>
     </dependency>
+    <dependency><!-- for TestAuthority -->
+      <groupId>io.netty</groupId>
+      <artifactId>netty-pkitesting</artifactId>
+      <scope>test</scope>
+    </dependency>
     <dependency><!-- so that ArchitectureTest sees it -->
       <groupId>io.daybook</groupId>
       <artifactId>daybook-testkit</artifactId>

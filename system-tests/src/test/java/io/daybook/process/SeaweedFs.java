@@ -7,6 +7,7 @@ import io.daybook.base.exec.ThreadLoop;
 import io.daybook.base.objects.ObjectStores;
 import io.daybook.base.seam.ObjectStore;
 import io.daybook.base.time.SystemClock;
+import io.daybook.base.tls.TestAuthority;
 import io.daybook.suite.Programs;
 import io.daybook.suite.TestPorts;
 import java.io.IOException;
@@ -22,6 +23,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import org.awaitility.Awaitility;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A SeaweedFS process with one S3 bucket, on the loopback interface. It keeps its ports and objects across restarts.
@@ -42,10 +44,12 @@ final class SeaweedFs implements AutoCloseable {
 
     private final Path directory;
     private final Map<String, Integer> ports = new LinkedHashMap<>();
+    private final @Nullable Path certificate;
     private Process process;
 
-    private SeaweedFs(Path directory) {
+    private SeaweedFs(Path directory, @Nullable Path certificate) {
         this.directory = directory;
+        this.certificate = certificate;
         for (String server : List.of("master", "volume", "filer", "s3")) {
             ports.put(server + ".port", TestPorts.reserve());
             ports.put(server + ".port.grpc", TestPorts.reserve());
@@ -54,18 +58,35 @@ final class SeaweedFs implements AutoCloseable {
 
     /** Starts a server with its data and log in {@code directory}. Skips the test if SeaweedFS cannot be fetched. */
     static SeaweedFs start(Path directory) throws IOException, InterruptedException {
-        SeaweedFs server = new SeaweedFs(Files.createDirectories(directory).toAbsolutePath());
+        return start(Files.createDirectories(directory).toAbsolutePath(), null, "");
+    }
+
+    /**
+     * Like {@link #start}, but S3 is served only over HTTPS, with a certificate of a new private CA. The
+     * {@linkplain #credentialsFile credentials file} names that CA by an absolute path in {@code ca_bundle}.
+     */
+    static SeaweedFs startWithTls(Path directory) throws IOException, InterruptedException {
+        Path absolute = Files.createDirectories(directory).toAbsolutePath();
+        TestAuthority authority = new TestAuthority(absolute, "ca");
+        return start(absolute, authority.issueForMachine("s3"), "ca_bundle = " + authority.file() + "\n");
+    }
+
+    private static SeaweedFs start(Path directory, @Nullable Path certificate, String moreSettings)
+            throws IOException, InterruptedException {
+        SeaweedFs server = new SeaweedFs(directory, certificate);
         Files.writeString(directory.resolve("s3.json"), IDENTITIES.formatted(ACCESS_KEY, SECRET_KEY));
         Files.writeString(
                 server.credentialsFile(),
-                "[default]\naws_access_key_id = %s\naws_secret_access_key = %s\n".formatted(ACCESS_KEY, SECRET_KEY));
+                "[default]\naws_access_key_id = %s\naws_secret_access_key = %s\n%s"
+                        .formatted(ACCESS_KEY, SECRET_KEY, moreSettings));
         server.restart();
         return server;
     }
 
     /** Returns the location of an archive below {@code prefix}, which must not be empty. */
     String location(String prefix) {
-        return "s3://%s/%s?endpoint=http://127.0.0.1:%d".formatted(BUCKET, prefix, ports.get("s3.port"));
+        return "s3://%s/%s?endpoint=%s://127.0.0.1:%d"
+                .formatted(BUCKET, prefix, certificate == null ? "http" : "https", ports.get("s3.port"));
     }
 
     Path credentialsFile() {
@@ -101,6 +122,10 @@ final class SeaweedFs implements AutoCloseable {
                 "-s3.config=s3.json",
                 "-s3.localSocket=s3.sock",
                 "-s3.port.iceberg=0"));
+        if (certificate != null) {
+            // The file also contains the key.
+            command.addAll(List.of("-s3.cert.file=" + certificate, "-s3.key.file=" + certificate));
+        }
         ports.forEach((option, port) -> command.add("-" + option + "=" + port));
         Path log = directory.resolve("seaweedfs.log");
         ProcessBuilder builder = new ProcessBuilder(command)
