@@ -23,6 +23,7 @@ const SETTINGS = {
   archive: { label: "Archive", help: "Whether closed segments are copied to the archive of the namespace.", options: BOOLEAN },
   keepLocal: { label: "Local age limit", help: "Older segments leave the bookies once they are in the archive. For example 1d, or forever.", literalZero: true },
   keepLocalSize: { label: "Local size limit", help: "The oldest segments beyond this size leave the bookies once they are in the archive. For example 10GiB, or unlimited.", literalZero: true },
+  exposureMax: { label: "Maximum exposure", help: "How long a record may stay outside the archive. For example 5m, or unlimited.", literalZero: true },
   replication: { label: "Replication", help: "Ensemble size, write quorum and ack quorum of new segments." },
   codec: { label: "Compression", help: "The compression of record batches.", options: ["NONE", "LZ4", "ZSTD"] },
   segmentSize: { label: "Segment size", help: "The size at which a new segment starts." },

@@ -1,5 +1,6 @@
 package io.daybook.stream;
 
+import io.daybook.base.Internal;
 import io.daybook.base.config.DataSize;
 import io.daybook.base.config.Durations;
 import io.daybook.base.error.Check;
@@ -27,11 +28,13 @@ public record ArchivePolicy(
     private static final Duration EXPOSURE_MIN = Duration.ofSeconds(10);
 
     /** Copies closed segments, and also keeps them on the bookies. */
-    public static final ArchivePolicy ON = new ArchivePolicy(true, null, null);
+    public static final ArchivePolicy ON = new ArchivePolicy(true, null, null, null);
 
     /** The default, which copies nothing. */
-    public static final ArchivePolicy OFF = new ArchivePolicy(false, null, null);
+    public static final ArchivePolicy OFF = new ArchivePolicy(false, null, null, null);
 
+    /** @hidden */
+    @Internal
     public ArchivePolicy {
         if (keepLocal != null) {
             Check.argument(
@@ -51,7 +54,12 @@ public record ArchivePolicy(
         }
     }
 
-    /** Creates a policy without a maximum exposure. The parameters are the record's components. */
+    /**
+     * Creates a policy without a maximum exposure. The parameters are the record's components.
+     *
+     * @deprecated start from {@link #ON} or {@link #OFF}, and use the {@code with} methods
+     */
+    @Deprecated
     public ArchivePolicy(boolean enabled, @Nullable Duration keepLocal, @Nullable DataSize keepLocalSize) {
         this(enabled, keepLocal, keepLocalSize, null);
     }

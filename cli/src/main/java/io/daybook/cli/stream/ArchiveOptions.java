@@ -42,12 +42,19 @@ final class ArchiveOptions {
                     "keep this much of the newest closed segments on the bookies and evict the other archived ones, such as 10GiB or 'unlimited' (initially unlimited)")
     private @Nullable String keepLocalSize;
 
+    @Option(
+            names = "--exposure-max",
+            paramLabel = "TIME",
+            description =
+                    "close segments early enough that records reach the archive within this time, such as 5m or 'unlimited' (initially unlimited)")
+    private @Nullable String exposureMax;
+
     boolean isEmpty() {
         return mode == null && !hasLimits();
     }
 
     boolean hasLimits() {
-        return keepLocal != null || keepLocalSize != null;
+        return keepLocal != null || keepLocalSize != null || exposureMax != null;
     }
 
     /** Throws IllegalArgumentException for an invalid value, and for a limit that would have no effect. */
@@ -55,14 +62,19 @@ final class ArchiveOptions {
         ArchivePolicy old = config.archive();
         Duration age = parseLimit("--keep-local", keepLocal, FOREVER, Durations::parse);
         DataSize size = parseLimit("--keep-local-size", keepLocalSize, UNLIMITED, DataSize::parse);
+        Duration exposure = parseLimit("--exposure-max", exposureMax, UNLIMITED, Durations::parse);
         boolean enabled = mode == null ? old.enabled() : mode == Switch.ON;
         Check.argument(
                 enabled || (age == null && size == null),
                 "--keep-local and --keep-local-size apply only to an archived stream; use them with --archive on");
+        Check.argument(
+                enabled || exposure == null,
+                "--exposure-max applies only to an archived stream; use it with --archive on");
         return config.withArchive(new ArchivePolicy(
                 enabled,
                 keepLocal == null ? old.keepLocal() : age,
-                keepLocalSize == null ? old.keepLocalSize() : size));
+                keepLocalSize == null ? old.keepLocalSize() : size,
+                exposureMax == null ? old.exposureMax() : exposure));
     }
 
     private static <T> @Nullable T parseLimit(
@@ -80,10 +92,12 @@ final class ArchiveOptions {
             return "off";
         }
         Duration age = policy.keepLocal();
-        return "%s (keep local %s, size %s)"
+        Duration exposure = policy.exposureMax();
+        return "%s (keep local %s, size %s%s)"
                 .formatted(
                         policy.enabled() ? "on" : "off",
                         age == null ? FOREVER : Durations.format(age),
-                        Objects.toString(policy.keepLocalSize(), UNLIMITED));
+                        Objects.toString(policy.keepLocalSize(), UNLIMITED),
+                        exposure == null ? "" : ", exposure max " + Durations.format(exposure));
     }
 }

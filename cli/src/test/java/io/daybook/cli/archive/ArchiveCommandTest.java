@@ -112,6 +112,13 @@ class ArchiveCommandTest {
                 .contains("on (keep local 1d, size 1GiB)");
         assertThat(ok(run("stream config set --archive off --keep-local forever")))
                 .contains("off (keep local forever, size 1GiB)");
+        run("stream config set --exposure-max 5m").assertFailed(ExitCode.USAGE, "--archive on");
+        run("stream create bounded --archive on --exposure-max 1s").assertFailed(ExitCode.USAGE, "10 seconds");
+        ok(run("stream create bounded --archive on --exposure-max 5m"));
+        assertThat(ok(run("stream config bounded --keep-local 1d")))
+                .contains("on (keep local 1d, size unlimited, exposure max 5min)");
+        assertThat(ok(run("stream config bounded --exposure-max unlimited")))
+                .contains("on (keep local 1d, size unlimited)");
         run("archive run set").assertFailed(ExitCode.REFUSED, "--archive on");
     }
 

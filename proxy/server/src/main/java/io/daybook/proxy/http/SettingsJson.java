@@ -45,6 +45,7 @@ final class SettingsJson {
             "archive",
             "keepLocal",
             "keepLocalSize",
+            "exposureMax",
             "properties");
 
     private static final DataSize NO_LIMIT = DataSize.bytes(0);
@@ -83,6 +84,8 @@ final class SettingsJson {
         out.writeBooleanField("archive", config.archive().enabled());
         out.writeStringField("keepLocal", keepLocal == null ? FOREVER : Durations.format(keepLocal));
         out.writeStringField("keepLocalSize", Objects.toString(config.archive().keepLocalSize(), UNLIMITED));
+        Duration exposureMax = config.archive().exposureMax();
+        out.writeStringField("exposureMax", exposureMax == null ? UNLIMITED : Durations.format(exposureMax));
         if (!config.properties().isEmpty()) {
             out.writeObjectFieldStart("properties");
             for (Map.Entry<String, String> property : config.properties().entrySet()) {
@@ -137,6 +140,7 @@ final class SettingsJson {
                     case "archive" -> settings.archive(in.bool(field));
                     case "keepLocal" -> settings.keepLocal(isNoLimit(in, field) ? null : duration(in, field));
                     case "keepLocalSize" -> settings.keepLocalSize(isNoLimit(in, field) ? null : size(in, field));
+                    case "exposureMax" -> settings.exposureMax(isNoLimit(in, field) ? null : duration(in, field));
                     case "properties" -> readProperties(in, settings);
                     default -> throw JsonInput.unknownField(field, "one of " + String.join(", ", FIELDS));
                 }
