@@ -392,6 +392,32 @@ public final class Daybook implements AutoCloseable {
     }
 
     /**
+     * Marks a segment as lost, as {@link #forceClose} does, and accepts that loss. Kafka consumers and readers that
+     * accept holes then pass the segment; see {@link LogStream#acceptLoss}.
+     *
+     * @param name the name of the stream
+     * @param sequence the {@linkplain StreamInfo.Segment#sequence sequence number} of the segment, which may be lost
+     *     already
+     * @return the description after the change
+     * @throws StreamException if the operation fails
+     */
+    public StreamInfo acceptLoss(String name, long sequence) {
+        return call(() -> namespace.acceptLoss(name, sequence));
+    }
+
+    /**
+     * {@linkplain #acceptLoss Accepts the loss} of all segments of a stream that are in the state {@code LOST}. It
+     * abandons no further segment.
+     *
+     * @param name the name of the stream
+     * @return the description after the change
+     * @throws StreamException if the operation fails
+     */
+    public StreamInfo acceptLosses(String name) {
+        return call(() -> namespace.acceptLosses(name));
+    }
+
+    /**
      * Opens a writer that is not {@linkplain WriterOptions#withOrdered ordered}. Waits up to 30 s for another owner to
      * release the stream.
      *

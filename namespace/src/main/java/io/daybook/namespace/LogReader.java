@@ -4,6 +4,7 @@ import static io.daybook.namespace.Waiting.await;
 
 import io.daybook.base.exec.Blocking;
 import io.daybook.stream.CompactionStatus;
+import io.daybook.stream.Gap;
 import io.daybook.stream.LogStream;
 import io.daybook.stream.PositionToken;
 import io.daybook.stream.ReadRecord;
@@ -14,12 +15,16 @@ import io.daybook.stream.StreamId;
 import io.daybook.stream.StreamReader;
 import java.io.InputStream;
 import java.time.Duration;
+import java.util.ArrayDeque;
 import java.util.Collections;
 import java.util.Iterator;
+import java.util.List;
 import java.util.NoSuchElementException;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Reads one stream in offset order, with blocking calls. Iterating over the reader follows the stream: the loop waits
@@ -33,6 +38,8 @@ import org.jspecify.annotations.Nullable;
  * <p><b>Threads.</b> Use a reader from one thread at a time. Another thread can stop it with {@link Daybook#close}.
  */
 public final class LogReader implements Iterable<ReadRecord>, AutoCloseable {
+    private static final Logger LOG = LoggerFactory.getLogger(LogReader.class);
+    private static final int LOSSES_MAX = 1_000;
     private static final int RECORDS_MAX = 1_000;
     private static final int BYTES_MAX = 1 << 20;
     private static final Duration END_PAUSE_MAX = Duration.ofMillis(100);
@@ -41,6 +48,7 @@ public final class LogReader implements Iterable<ReadRecord>, AutoCloseable {
     private final LogStream stream;
     private final StreamReader reader;
     private final @Nullable Committer committer;
+    private final ArrayDeque<Gap> losses = new ArrayDeque<>(0);
 
     /** The records that have been fetched but not yet returned. If {@link #peeked} is set, it precedes them. */
     private Iterator<ReadRecord> buffered = Collections.emptyIterator();
@@ -110,6 +118,9 @@ public final class LogReader implements Iterable<ReadRecord>, AutoCloseable {
             Records records = fetch(maxWait);
             endOfStream = records.endOfStream();
             buffered = records.iterator();
+            records.gaps().stream()
+                    .filter(gap -> gap.reason() == Gap.Reason.LOST)
+                    .forEach(this::onLoss);
             if (records.isEmpty()) {
                 if (records.gaps().isEmpty()) {
                     return null;
@@ -129,6 +140,28 @@ public final class LogReader implements Iterable<ReadRecord>, AutoCloseable {
             onRequestForMore();
         }
         return peeked == null || peeked.offset() >= end ? null : peeked;
+    }
+
+    private void onLoss(Gap gap) {
+        LOG.warn(
+                "skipped the offsets {} to {} of stream {}, whose records are lost",
+                gap.from(),
+                gap.to() - 1,
+                stream.name());
+        if (losses.size() == LOSSES_MAX) {
+            losses.removeFirst();
+        }
+        losses.add(gap);
+    }
+
+    /**
+     * Returns the ranges of lost records that this reader has skipped, oldest first. A range is listed before the
+     * record after it is returned. Only the newest 1,000 ranges are kept.
+     *
+     * @see Gap.Reason#LOST
+     */
+    public List<Gap> losses() {
+        return List.copyOf(losses);
     }
 
     private void onRequestForMore() {

@@ -275,6 +275,30 @@ public interface Namespace extends AutoCloseable {
     }
 
     /**
+     * Marks a segment as lost, as {@link #forceClose} does, and accepts that loss. Kafka consumers and readers that
+     * accept holes then pass the segment; see {@link LogStream#acceptLoss}.
+     *
+     * @param name the name of the stream
+     * @param sequence the {@linkplain StreamInfo.Segment#sequence sequence number} of the segment, which may be lost
+     *     already
+     * @return a future with the description after the change
+     */
+    default CompletableFuture<StreamInfo> acceptLoss(String name, long sequence) {
+        return unsupported("accept losses");
+    }
+
+    /**
+     * {@linkplain #acceptLoss Accepts the loss} of all segments of a stream that are in the state {@code LOST}. It
+     * abandons no further segment.
+     *
+     * @param name the name of the stream
+     * @return a future with the description after the change
+     */
+    default CompletableFuture<StreamInfo> acceptLosses(String name) {
+        return unsupported("accept losses");
+    }
+
+    /**
      * Opens a writer that is not {@linkplain WriterOptions#withOrdered ordered}. Waits up to 30 s for another owner to
      * release the stream. A namespace from a deprecated entry point does not wait.
      *

@@ -142,6 +142,16 @@ final class RecoveringNamespace implements Namespace {
     }
 
     @Override
+    public CompletableFuture<StreamInfo> acceptLoss(String name, long sequence) {
+        return delegate.acceptLoss(name, sequence);
+    }
+
+    @Override
+    public CompletableFuture<StreamInfo> acceptLosses(String name) {
+        return delegate.acceptLosses(name);
+    }
+
+    @Override
     public CompletableFuture<StreamWriter> openWriter(String name) {
         return openWriter(name, Waiting.WAIT_FOR_OWNER);
     }

@@ -160,6 +160,16 @@ record RecoveringStream(LogStream delegate, ClientMemory memory) implements LogS
     }
 
     @Override
+    public CompletableFuture<StreamInfo> acceptLoss(long sequence) {
+        return delegate.acceptLoss(sequence);
+    }
+
+    @Override
+    public CompletableFuture<StreamInfo> acceptLosses() {
+        return delegate.acceptLosses();
+    }
+
+    @Override
     public String toString() {
         return delegate.toString();
     }

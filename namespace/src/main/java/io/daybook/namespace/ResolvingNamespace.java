@@ -60,6 +60,16 @@ public abstract class ResolvingNamespace implements Namespace {
     }
 
     @Override
+    public CompletableFuture<StreamInfo> acceptLoss(String name, long sequence) {
+        return withStream(name, stream -> stream.acceptLoss(sequence));
+    }
+
+    @Override
+    public CompletableFuture<StreamInfo> acceptLosses(String name) {
+        return withStream(name, LogStream::acceptLosses);
+    }
+
+    @Override
     public CompletableFuture<List<CursorInfo>> cursors(String name) {
         return withStream(name, LogStream::cursors);
     }

@@ -14,7 +14,10 @@ public record Gap(long from, long to, Reason reason) {
     public enum Reason {
         /** The records were deleted by truncation or retention before the reader reached them. */
         TRUNCATED,
-        /** No bookie has the records any more. */
+        /**
+         * No bookie has the records any more. If an operator has {@linkplain LogStream#acceptLoss accepted} the loss,
+         * a reader that skips {@link #REMOVED} also passes the range, and reports it with this reason.
+         */
         LOST,
         /** Every stored copy of the records is damaged. */
         CORRUPT,

@@ -297,6 +297,29 @@ public interface LogStream {
         return unsupported("force-close segments");
     }
 
+    /**
+     * Marks a segment as lost, as {@link #forceClose} does, and accepts that loss. Kafka consumers and readers that
+     * skip {@link Gap.Reason#REMOVED} then pass the segment, and its offsets no longer count as records or as lag.
+     * This cannot be undone.
+     *
+     * @param sequence the {@linkplain StreamInfo.Segment#sequence sequence number} of the segment, which may be lost
+     *     already
+     * @return a future with the description after the change. It fails as {@link #forceClose} does.
+     */
+    default CompletableFuture<StreamInfo> acceptLoss(long sequence) {
+        return unsupported("accept losses");
+    }
+
+    /**
+     * {@linkplain #acceptLoss Accepts the loss} of all segments that are in the state {@code LOST}. It abandons no
+     * further segment.
+     *
+     * @return a future with the description after the change
+     */
+    default CompletableFuture<StreamInfo> acceptLosses() {
+        return unsupported("accept losses");
+    }
+
     private static <T> CompletableFuture<T> unsupported(String what) {
         return CompletableFuture.failedFuture(
                 new StreamException.Unsupported("this LogStream implementation cannot " + what, null));

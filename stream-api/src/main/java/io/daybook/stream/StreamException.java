@@ -554,10 +554,28 @@ public abstract sealed class StreamException extends DaybookException {
         private static final long serialVersionUID = 1;
 
         private final long expected;
+        private final boolean lossAccepted;
 
         public SequenceGap(long expected, String message) {
+            this(expected, message, false);
+        }
+
+        /** @hidden */
+        @Internal
+        public SequenceGap(long expected, String message, boolean lossAccepted) {
             super(Code.SEQUENCE_GAP, Advice.GIVE_UP, Outcome.NOT_APPLIED, message, null);
             this.expected = expected;
+            this.lossAccepted = lossAccepted;
+        }
+
+        /**
+         * Returns whether the missing appends may have been in a segment whose loss is accepted.
+         *
+         * @hidden
+         */
+        @Internal
+        public boolean lossAccepted() {
+            return lossAccepted;
         }
 
         /** Returns the sequence number that the stream expects next from the producer. */

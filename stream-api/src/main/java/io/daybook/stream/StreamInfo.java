@@ -1,5 +1,6 @@
 package io.daybook.stream;
 
+import io.daybook.base.Internal;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -89,9 +90,37 @@ public record StreamInfo(
         this(name, id, config, createdMillis, epoch, owner, sealed, head, tail, segments, null);
     }
 
-    /** Returns the number of records between the head and the tail, which is an upper bound in a compacted stream. */
+    /**
+     * Returns the number of records between the head and the tail, which is an upper bound in a compacted stream.
+     * Accepted losses are not counted.
+     */
     public long recordCount() {
-        return tail - head;
+        return recordsBetween(head, tail);
+    }
+
+    /**
+     * Counts the offsets in a range, except those of accepted losses. The lag of a consumer is the count from its
+     * offset to the tail.
+     *
+     * @param from the first offset
+     * @param to the offset after the last one
+     * @return the count, which is 0 unless {@code from} is before {@code to}
+     */
+    public long recordsBetween(long from, long to) {
+        return acceptedLosses().recordsBetween(from, to);
+    }
+
+    /**
+     * Returns the ranges of the segments whose loss is accepted.
+     *
+     * @hidden
+     */
+    @Internal
+    public AcceptedLosses acceptedLosses() {
+        return new AcceptedLosses(segments.stream()
+                .filter(Segment::lossAccepted)
+                .map(segment -> new Gap(segment.startOffset(), segment.endOffset(), Gap.Reason.LOST))
+                .toList());
     }
 
     /**
@@ -109,10 +138,19 @@ public record StreamInfo(
      *
      * @param sequence the number of the segment within its stream
      * @param ledger the id of the ledger; −1 if the segment is only in the archive
-     * @param state {@code NEXT} (created, but not yet written), {@code OPEN}, {@code CLOSED} or {@code LOST}
+     * @param state {@code NEXT} (created, but not yet written), {@code OPEN}, {@code CLOSED}, {@code LOST} or
+     *     {@code LOSS_ACCEPTED}
      * @param startOffset the offset of the first record; −1 in state {@code NEXT}
      * @param endOffset the offset after the last record; −1 until the segment is closed
      * @param bytes the stored size of one copy; a lower bound until the segment is closed
      */
-    public record Segment(long sequence, long ledger, String state, long startOffset, long endOffset, long bytes) {}
+    public record Segment(long sequence, long ledger, String state, long startOffset, long endOffset, long bytes) {
+        /** The state of a lost segment whose loss an operator has {@linkplain LogStream#acceptLoss accepted}. */
+        public static final String LOSS_ACCEPTED = "LOSS_ACCEPTED";
+
+        /** Returns whether the state is {@link #LOSS_ACCEPTED}. */
+        public boolean lossAccepted() {
+            return state.equals(LOSS_ACCEPTED);
+        }
+    }
 }

@@ -51,6 +51,14 @@ final class StoredRange implements AutoCloseable {
                             .formatted(reader.offset()),
                     null);
         }
+        for (Gap gap : read.gaps()) {
+            // Even an accepted loss is no hole here: the copy would seem complete, or DLSNs would get wrong offsets.
+            if (gap.reason() == Gap.Reason.LOST && gap.from() < end) {
+                throw new StreamException.DataLost(
+                        "the stream has lost its records at the offsets %d to %d; to copy the log again, rename or delete the stream"
+                                .formatted(gap.from(), gap.to() - 1));
+            }
+        }
         return read.records().stream().filter(record -> record.offset() < end).toList();
     }
 

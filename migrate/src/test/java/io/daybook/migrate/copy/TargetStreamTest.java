@@ -156,6 +156,14 @@ class TargetStreamTest {
         assertThatThrownBy(() -> new TargetStream(stream, ORIGIN + "b")).hasMessageContainingAll(ORIGIN, "--prefix");
     }
 
+    @Test
+    void doesNotTakeAnAcceptedLossForAHole() {
+        copyOf(10);
+        stream.acceptLoss(1).join();
+
+        assertThatThrownBy(() -> StoredRange.first(stream, 0, 10)).isInstanceOf(StreamException.DataLost.class);
+    }
+
     private TargetStream copyOf(int records) {
         TargetStream target = new TargetStream(stream, ORIGIN);
         append(target, 0, records);

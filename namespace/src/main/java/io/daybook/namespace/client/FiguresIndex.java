@@ -20,6 +20,7 @@ import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamId;
 import io.daybook.stream.StreamInfo;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -227,8 +228,19 @@ final class FiguresIndex implements MetadataCache.Listener {
         setOpen(
                 entry,
                 byName.get(name) == entry && info.segments().stream().anyMatch(segment -> segment.endOffset() < 0));
-        long bytes =
-                info.segments().stream().mapToLong(StreamInfo.Segment::bytes).sum();
+        // Counts and lags need the accepted losses. One segment stands for all the others.
+        List<StreamInfo.Segment> segments = new ArrayList<>();
+        long bytes = 0;
+        for (StreamInfo.Segment segment : info.segments()) {
+            if (segment.lossAccepted()) {
+                segments.add(segment);
+            } else {
+                bytes += segment.bytes();
+            }
+        }
+        if (bytes > 0) {
+            segments.add(new StreamInfo.Segment(0, 0, "", info.head(), info.tail(), bytes));
+        }
         return new Figures(
                 new StreamInfo(
                         name,
@@ -240,9 +252,7 @@ final class FiguresIndex implements MetadataCache.Listener {
                         info.sealed(),
                         info.head(),
                         info.tail(),
-                        bytes == 0
-                                ? List.of()
-                                : List.of(new StreamInfo.Segment(0, 0, "", info.head(), info.tail(), bytes)),
+                        segments,
                         info.topic(),
                         info.compaction(),
                         info.archive()),

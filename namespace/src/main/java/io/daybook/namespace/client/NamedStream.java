@@ -172,6 +172,9 @@ record NamedStream(
                 () -> queryTail(components.readers()::describe).thenApply(tail -> {
                     SegmentInfo segment = ArchiveState.evictedAt(
                             tail.metadata(), Math.max(offset, tail.metadata().head()));
+                    if (segment != null && segment.lossAccepted()) {
+                        segment = ArchiveState.evictedAt(tail.metadata(), endOfLosses(tail.metadata(), segment));
+                    }
                     if (segment == null) {
                         return OptionalLong.empty();
                     }
@@ -180,6 +183,15 @@ record NamedStream(
                     return OptionalLong.of(segment.startTimestamp()
                             + (long) (share * (segment.maxTimestamp() - segment.startTimestamp())));
                 }));
+    }
+
+    /** Returns the end of the consecutive accepted losses that begin with {@code first}. */
+    private static long endOfLosses(StreamMetadata stream, SegmentInfo first) {
+        long end = first.endOffset();
+        for (Gap range : stream.acceptedLosses().ranges()) {
+            end = range.from() == end ? range.to() : end;
+        }
+        return end;
     }
 
     @Override
@@ -346,6 +358,17 @@ record NamedStream(
     public CompletableFuture<StreamInfo> forceClose(long sequence) {
         return changeAndDescribe(
                 () -> checkClock().thenCompose(ready -> components.deletion().forceClose(id, sequence)));
+    }
+
+    @Override
+    public CompletableFuture<StreamInfo> acceptLoss(long sequence) {
+        return changeAndDescribe(
+                () -> checkClock().thenCompose(ready -> components.deletion().acceptLoss(id, sequence)));
+    }
+
+    @Override
+    public CompletableFuture<StreamInfo> acceptLosses() {
+        return changeAndDescribe(() -> components.deletion().acceptLosses(id));
     }
 
     @Override
@@ -567,7 +590,9 @@ record NamedStream(
             segments.add(new StreamInfo.Segment(
                     segment.seq(),
                     segment.evicted() ? -1 : segment.ledger().value(),
-                    segment.state().name(),
+                    segment.lossAccepted()
+                            ? StreamInfo.Segment.LOSS_ACCEPTED
+                            : segment.state().name(),
                     segment.startOffset(),
                     segment.endOffset(),
                     tail.bytes(segment)));

@@ -81,7 +81,7 @@ final class CompactionPass {
         this.start = plan.cleanOffset();
         this.horizon = before.stored().getCompaction().getHorizon();
         this.mappedEnd = plan.limit();
-        this.newest = new NewestOffsets(start, Math.max(0, mappedEnd - start), memoryBytes, context.entropy());
+        this.newest = new NewestOffsets(start, plan.offsetsFrom(start), memoryBytes, context.entropy());
         this.nextReport = Deadline.after(loop.clock(), PROGRESS_INTERVAL);
     }
 

@@ -67,6 +67,13 @@ record CompactionPlan(StreamMetadata stream, long nowMillis, long limit, boolean
                 .toList();
     }
 
+    /** Counts the offsets of {@link #segmentsFrom}. A lost segment between them can have billions, but no key. */
+    long offsetsFrom(long from) {
+        return segmentsFrom(from).stream()
+                .mapToLong(segment -> segment.endOffset() - Math.max(from, segment.startOffset()))
+                .sum();
+    }
+
     boolean isPassDue() {
         if (awaitsCopy) {
             // Wait for the archive. A pass after every single copy would force all earlier segments to be copied again.

@@ -141,24 +141,63 @@ public final class RecordDeletion {
      * prepared segment, which the mark drops. {@link ClusterClock#ready} must have completed.
      */
     public Promise<Void> forceClose(StreamId stream, long seq) {
+        return forceClose(stream, seq, false);
+    }
+
+    private Promise<Void> forceClose(StreamId stream, long seq, boolean acceptLoss) {
         StreamMetadataHandle handle = new StreamMetadataHandle(streams, stream, loop);
         return Async.on(loop, () -> handle.read())
                 .thenCompose(before -> checkNoIntactCopy(before, seq, streams.archive(), loop)
                         .thenCompose(checked -> checkMayRead(before, seq))
                         .thenCompose(checked -> handle.change(UpkeepMutations.endEpoch(before.epoch(), seq))))
                 .thenCompose(unowned -> {
-                    Mutation mark = UpkeepMutations.forceClose(seq, clock.latestMillis());
+                    Mutation mark = UpkeepMutations.forceClose(seq, acceptLoss, clock.latestMillis());
                     // A prepared segment is refused now, because its writer could start it without being fenced.
                     StreamException refusal = mark.refusal(unowned);
                     return refusal != null
                             ? loop.failed(refusal)
                             : fenceIfOpen(unowned, seq).thenCompose(fenced -> handle.change(mark));
                 })
-                .thenAccept(after -> Deletions.LOG.info(
-                        "gave up the records of {} of stream {}: force-close command stream={}",
-                        after.segment(seq),
-                        after.name(),
-                        stream));
+                .thenAccept(after -> {
+                    Deletions.LOG.info(
+                            "gave up the records of {} of stream {}: force-close command stream={}",
+                            after.segment(seq),
+                            after.name(),
+                            stream);
+                    if (acceptLoss) {
+                        logAcceptance(after, after.segment(seq));
+                    }
+                });
+    }
+
+    /** Marks a segment as lost, as {@link #forceClose(StreamId, long)} does, and accepts the loss atomically. */
+    public Promise<Void> acceptLoss(StreamId stream, long seq) {
+        return forceClose(stream, seq, true);
+    }
+
+    /** Accepts the loss of every segment that is lost. */
+    public Promise<Void> acceptLosses(StreamId stream) {
+        StreamMetadataHandle handle = new StreamMetadataHandle(streams, stream, loop);
+        return Async.on(loop, () -> handle.read()).thenCompose(before -> {
+            // A restore may still add losses, so success without a change would mislead too.
+            StreamAccess.check(before, Operation.FORCE_CLOSE);
+            return handle.change(UpkeepMutations.acceptLosses()).thenAccept(after -> {
+                for (SegmentInfo segment : after.segments()) {
+                    SegmentInfo earlier = before.segment(segment.seq());
+                    if (segment.lossAccepted() && (earlier == null || !earlier.lossAccepted())) {
+                        logAcceptance(after, segment);
+                    }
+                }
+            });
+        });
+    }
+
+    private static void logAcceptance(StreamMetadata stream, @Nullable SegmentInfo segment) {
+        Deletions.LOG.info(
+                "accepted the loss of {} of stream {}: force-close command stream={}",
+                segment,
+                stream.name(),
+                stream.id());
     }
 
     /**

@@ -8,7 +8,8 @@ import io.daybook.stream.StreamInfo;
  *
  * @param name the name of the cursor
  * @param offset the committed offset
- * @param records the number of offsets between the cursor and the tail, including {@code truncated}; never negative
+ * @param records the number of offsets between the cursor and the tail, including {@code truncated} but not
+ *     accepted losses; never negative
  * @param truncated the number of records that were deleted before the cursor reached them
  * @param state whether a consumer holds the cursor
  * @param holder identifies the last consumer that acquired the cursor; empty if the cursor was released
@@ -35,8 +36,8 @@ public record CursorLag(
         return new CursorLag(
                 cursor.name(),
                 cursor.offset(),
-                Math.max(0, stream.tail() - cursor.offset()),
-                Math.max(0, stream.head() - cursor.offset()),
+                stream.recordsBetween(cursor.offset(), stream.tail()),
+                stream.recordsBetween(cursor.offset(), stream.head()),
                 state(cursor, nowMillis),
                 cursor.holder(),
                 cursor.updatedMillis());

@@ -8,7 +8,8 @@ import io.daybook.stream.StreamInfo;
  *
  * @param position the group's offset in the partition
  * @param offset the committed offset, or the head of the partition if there is none
- * @param records the number of offsets between that offset and the tail, including {@code truncated}; never negative
+ * @param records the number of offsets between that offset and the tail, including {@code truncated} but not
+ *     accepted losses; never negative
  * @param truncated the number of records that were deleted before the group reached them
  */
 public record GroupLag(GroupOffset position, long offset, long records, long truncated) implements ConsumerLag {
@@ -21,7 +22,11 @@ public record GroupLag(GroupOffset position, long offset, long records, long tru
      */
     public static GroupLag of(GroupOffset position, StreamInfo stream) {
         long offset = position.isCommitted() ? position.offset() : stream.head();
-        return new GroupLag(position, offset, Math.max(0, stream.tail() - offset), Math.max(0, stream.head() - offset));
+        return new GroupLag(
+                position,
+                offset,
+                stream.recordsBetween(offset, stream.tail()),
+                stream.recordsBetween(offset, stream.head()));
     }
 
     @Override

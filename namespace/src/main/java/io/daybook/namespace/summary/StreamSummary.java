@@ -11,6 +11,7 @@ import io.daybook.stream.ReaderOptions;
 import io.daybook.stream.Records;
 import io.daybook.stream.StartPosition;
 import io.daybook.stream.StreamInfo;
+import io.daybook.stream.StreamReader;
 import java.time.Duration;
 import java.util.List;
 import java.util.OptionalLong;
@@ -77,7 +78,8 @@ public record StreamSummary(StreamInfo info, List<CursorLag> cursors, List<Group
     }
 
     /**
-     * Returns the summary of a stream from a proxy's cache. Its info has no owner, and no real segments.
+     * Returns the summary of a stream from a proxy's cache. Its info has no owner, and its only real segments are the
+     * accepted losses.
      *
      * @hidden
      */
@@ -103,6 +105,7 @@ public record StreamSummary(StreamInfo info, List<CursorLag> cursors, List<Group
         if (consumer.records() <= consumer.truncated()) {
             return CompletableFuture.completedFuture(OptionalLong.empty());
         }
+        // This is before the head if an accepted loss has been truncated. Both lookups then start at the head.
         long offset = consumer.offset() + consumer.truncated();
         CompletableFuture<OptionalLong> estimate = stream instanceof EvictedTimes evicted
                 ? evicted.estimateTimestamp(offset)
@@ -119,9 +122,19 @@ public record StreamSummary(StreamInfo info, List<CursorLag> cursors, List<Group
     @Internal
     public static CompletableFuture<OptionalLong> readTimestamp(LogStream stream, long offset) {
         return stream.openReader(StartPosition.offsetIn(stream.id(), offset), SKIPPING_GAPS)
-                .thenCompose(
-                        reader -> reader.next(1, 1, READ_TIMEOUT).whenComplete((records, failure) -> reader.close()))
+                .thenCompose(reader -> readFirst(stream, reader).whenComplete((records, failure) -> reader.close()))
                 .thenApply(StreamSummary::firstTimestamp);
+    }
+
+    /** Reads on after a result that has only gaps, unless they reach the tail. */
+    private static CompletableFuture<Records> readFirst(LogStream stream, StreamReader reader) {
+        return reader.next(1, 1, READ_TIMEOUT)
+                .thenCompose(records -> !records.isEmpty() || records.gaps().isEmpty()
+                        ? CompletableFuture.completedFuture(records)
+                        : stream.tail()
+                                .thenCompose(tail -> reader.offset() < tail
+                                        ? readFirst(stream, reader)
+                                        : CompletableFuture.completedFuture(records)));
     }
 
     private static OptionalLong firstTimestamp(Records records) {

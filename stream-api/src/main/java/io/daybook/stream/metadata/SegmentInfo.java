@@ -221,7 +221,10 @@ public record SegmentInfo(
                 false);
     }
 
-    /** Returns this ended segment with another end offset. A reader reports the offsets beyond its ledger as lost. */
+    /**
+     * Returns this ended segment with another end offset. A reader reports the offsets beyond its ledger as lost. If
+     * the segment grows, an operator must accept its loss again.
+     */
     public SegmentInfo endingAt(long end) {
         return with(end, appendedByMillis, lineage, copy, evicted);
     }
@@ -271,7 +274,7 @@ public record SegmentInfo(
                 nextLineage,
                 nextCopy,
                 nextEvicted,
-                lossAccepted);
+                lossAccepted && nextEnd <= endOffset);
     }
 
     /** Returns this lost segment with its loss accepted. */

@@ -3,6 +3,8 @@ package io.daybook.stream.metadata;
 import io.daybook.base.Internal;
 import io.daybook.base.error.Check;
 import io.daybook.ledger.LedgerId;
+import io.daybook.stream.AcceptedLosses;
+import io.daybook.stream.Gap;
 import io.daybook.stream.StreamConfig;
 import io.daybook.stream.StreamId;
 import io.daybook.stream.StreamOwner;
@@ -130,6 +132,14 @@ public record StreamMetadata(
             }
         }
         return end;
+    }
+
+    /** Returns the ranges of the segments whose loss is accepted. */
+    public AcceptedLosses acceptedLosses() {
+        return new AcceptedLosses(segments.stream()
+                .filter(SegmentInfo::lossAccepted)
+                .map(segment -> new Gap(segment.startOffset(), segment.endOffset(), Gap.Reason.LOST))
+                .toList());
     }
 
     /** Returns the newest segment in state CLOSED or LOST, or null. */

@@ -230,12 +230,23 @@ public record UpkeepMutations(long fencedDeleteDelayMillis, long readGraceMillis
      * its prepared segment is dropped, and its owner loses the ownership.
      */
     public static Mutation forceClose(long seq, long nowMillis) {
+        return forceClose(seq, false, nowMillis);
+    }
+
+    /**
+     * Marks segment {@code seq} as lost, unless it is lost already.
+     *
+     * @param acceptLoss whether to accept the loss in the same change, so that no reader of holes fails in between
+     */
+    public static Mutation forceClose(long seq, boolean acceptLoss, long nowMillis) {
         return new MaintenanceMutation(
                 "force-close",
                 Operation.FORCE_CLOSE,
                 current -> current.segments().stream()
-                        .anyMatch(s -> s.seq() == seq && s.state() == SegmentInfo.State.LOST),
-                current -> current.with(next -> markLost(seq, current, next, nowMillis))) {
+                        .anyMatch(s -> s.seq() == seq
+                                && s.state() == SegmentInfo.State.LOST
+                                && (s.lossAccepted() || !acceptLoss)),
+                current -> current.with(next -> markLost(seq, acceptLoss, current, next, nowMillis))) {
             @Override
             public @Nullable StreamException refusal(StreamMetadata metadata) {
                 StreamException refusal = super.refusal(metadata);
@@ -254,6 +265,17 @@ public record UpkeepMutations(long fencedDeleteDelayMillis, long readGraceMillis
         };
     }
 
+    /** Accepts the loss of every segment that is lost. */
+    public static Mutation acceptLosses() {
+        Predicate<SegmentInfo> unaccepted = s -> s.state() == SegmentInfo.State.LOST && !s.lossAccepted();
+        return new MaintenanceMutation(
+                "accept-losses",
+                Operation.FORCE_CLOSE,
+                current -> current.segments().stream().noneMatch(unaccepted),
+                current -> current.with(
+                        next -> next.segments.replaceAll(s -> unaccepted.test(s) ? s.withLossAccepted() : s)));
+    }
+
     /** Ends the ownership of {@code epoch} if segment {@code seq} is open. The next owner recovers that segment. */
     public static Mutation endEpoch(long epoch, long seq) {
         return new MaintenanceMutation(
@@ -268,7 +290,8 @@ public record UpkeepMutations(long fencedDeleteDelayMillis, long readGraceMillis
                 }));
     }
 
-    private static void markLost(long seq, StreamMetadata current, StreamMetadata.Draft next, long nowMillis) {
+    private static void markLost(
+            long seq, boolean acceptLoss, StreamMetadata current, StreamMetadata.Draft next, long nowMillis) {
         for (SegmentInfo segment : current.segments()) {
             if (segment.seq() != seq) {
                 continue;
@@ -280,8 +303,9 @@ public record UpkeepMutations(long fencedDeleteDelayMillis, long readGraceMillis
                 next.owner = null;
                 current.unended().stream().filter(s -> s.seq() > seq).forEach(s -> next.drop(s, nowMillis, false));
             }
-            SegmentInfo lost = segment.lost(end, nowMillis);
-            next.segments.replaceAll(s -> s.seq() == seq ? lost : s);
+            SegmentInfo lost = segment.state() == SegmentInfo.State.LOST ? segment : segment.lost(end, nowMillis);
+            SegmentInfo marked = acceptLoss ? lost.withLossAccepted() : lost;
+            next.segments.replaceAll(s -> s.seq() == seq ? marked : s);
         }
     }
 

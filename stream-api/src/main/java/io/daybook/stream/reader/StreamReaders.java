@@ -316,6 +316,7 @@ public final class StreamReaders {
                 source.handle(),
                 position.metadata(),
                 source.ledgers(),
+                ledgers != null,
                 loop,
                 metrics.of(loops.of(stream.value())),
                 memory.newReader(),
@@ -386,7 +387,11 @@ public final class StreamReaders {
                 case TAIL -> resolveAgainstTail(source, loop, Tail::offset);
                 case LAST ->
                     resolveAgainstTail(
-                            source, loop, tail -> Math.max(tail.metadata().head(), tail.offset() - value));
+                            source,
+                            loop,
+                            tail -> Math.max(
+                                    tail.metadata().head(),
+                                    tail.metadata().acceptedLosses().offsetBefore(tail.offset(), value)));
                 case CURSOR, EXACT_TXID ->
                     throw new StreamException.Invalid("%s of stream %s can only be resolved through its namespace"
                             .formatted(

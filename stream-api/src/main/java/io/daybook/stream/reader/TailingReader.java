@@ -1,5 +1,6 @@
 package io.daybook.stream.reader;
 
+import io.daybook.base.error.ShellQuoting;
 import io.daybook.base.exec.ConcurrencyLimit;
 import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
@@ -64,6 +65,7 @@ final class TailingReader implements StreamReader, ReadAhead.Listener, MetadataF
     private final LedgerOpener ledgers;
     private final SegmentSources sources;
     private final long startOffset;
+    private final boolean inCluster;
     private final ReadAhead readAhead;
     private final MetadataFollower follower;
     private final ReaderMetrics metrics;
@@ -100,6 +102,7 @@ final class TailingReader implements StreamReader, ReadAhead.Listener, MetadataF
      * Creates a reader at {@code offset}.
      *
      * @param hint a token that may identify the entry, to speed up the search
+     * @param inCluster false if the metadata is derived from an archive, so that its losses cannot be accepted
      */
     TailingReader(
             StreamId stream,
@@ -110,6 +113,7 @@ final class TailingReader implements StreamReader, ReadAhead.Listener, MetadataF
             StreamMetadataHandle metadataHandle,
             StreamMetadata metadata,
             LedgerOpener ledgers,
+            boolean inCluster,
             Loop loop,
             ReaderMetrics metrics,
             ReaderAccount account,
@@ -123,6 +127,7 @@ final class TailingReader implements StreamReader, ReadAhead.Listener, MetadataF
         this.ledgers = ledgers;
         this.sources = new SegmentSources(metadataHandle.store(), stream, loop);
         this.startOffset = offset;
+        this.inCluster = inCluster;
         this.prefetcher = new LedgerPrefetcher(ledgers);
         this.loop = loop;
         this.metrics = metrics;
@@ -406,16 +411,42 @@ final class TailingReader implements StreamReader, ReadAhead.Listener, MetadataF
             follower.reloadLater(config.refreshInterval(), () -> currentSegment == null);
             // The reader may have reached the end of a sealed stream.
             deliver();
+        } else if (mayPass(segment)) {
+            pass(segment.endOffset(), Gap.Reason.LOST);
         } else if (segment.state() == SegmentInfo.State.LOST) {
             skip(
                     segment.endOffset(),
                     Gap.Reason.LOST,
                     new StreamException.DataLost(
-                            "stream %s has lost its records from offset %d on; continue reading at offset %d"
-                                    .formatted(name(), position, segment.endOffset())));
+                            "stream %s has lost its records from offset %d on; continue reading at offset %d%s"
+                                    .formatted(name(), position, segment.endOffset(), lossAdvice(segment))));
         } else {
             open(segment, position);
         }
+    }
+
+    private @Nullable SegmentInfo segmentAtPosition() {
+        return locator.locate(follower.metadata(), readAhead.position());
+    }
+
+    /** Returns whether the loss of a segment is accepted, and this reader passes it because it accepts holes. */
+    private boolean mayPass(@Nullable SegmentInfo segment) {
+        return segment != null && segment.lossAccepted() && options.skipped().contains(Gap.Reason.REMOVED);
+    }
+
+    /** Returns the end of a message, which says how readers can pass the lost records of {@code segment}. */
+    private String lossAdvice(@Nullable SegmentInfo segment) {
+        if (segment == null || !inCluster) {
+            return "";
+        }
+        if (segment.lossAccepted()) {
+            return "; the loss is accepted, so a reader passes it with ReaderOptions.skipping(Gap.Reason.REMOVED), with REMOVED in the gRPC field skip, or with skip=removed over HTTP";
+        }
+        String quoted = ShellQuoting.quote(name());
+        return segment.state() == SegmentInfo.State.LOST
+                ? "; to let readers pass the loss, run 'daybook stream force-close %s --accept-loss'".formatted(quoted)
+                : "; to abandon the whole segment and let readers pass it, run 'daybook stream force-close %s --segment %d --accept-loss'"
+                        .formatted(quoted, segment.seq());
     }
 
     private boolean isCurrent(SegmentInfo segment) {
@@ -456,8 +487,13 @@ final class TailingReader implements StreamReader, ReadAhead.Listener, MetadataF
                                 segment.endOffset(),
                                 Gap.Reason.LOST,
                                 new StreamException.DataLost(
-                                        "stream %s has lost its records from offset %d on, because ledger %s no longer exists; continue reading at offset %d"
-                                                .formatted(name(), position, segment.ledger(), segment.endOffset())));
+                                        "stream %s has lost its records from offset %d on, because ledger %s no longer exists; continue reading at offset %d%s"
+                                                .formatted(
+                                                        name(),
+                                                        position,
+                                                        segment.ledger(),
+                                                        segment.endOffset(),
+                                                        lossAdvice(segment))));
                     } else if (cursor == null) {
                         abandonSegment();
                         retryOrFail(failed);
@@ -515,8 +551,13 @@ final class TailingReader implements StreamReader, ReadAhead.Listener, MetadataF
                     segment.endOffset(),
                     segment.copy() == null ? Gap.Reason.LOST : cursor.missingAtEnd(),
                     new StreamException.DataLost(
-                            "stream %s has lost its records from offset %d on, because ledger %s ends too early; continue reading at offset %d"
-                                    .formatted(name(), position, segment.ledger(), segment.endOffset())));
+                            "stream %s has lost its records from offset %d on, because ledger %s ends too early; continue reading at offset %d%s"
+                                    .formatted(
+                                            name(),
+                                            position,
+                                            segment.ledger(),
+                                            segment.endOffset(),
+                                            lossAdvice(segment))));
             return;
         }
         locator.exhausted(segment.seq(), position);
@@ -538,14 +579,22 @@ final class TailingReader implements StreamReader, ReadAhead.Listener, MetadataF
         if (closed) {
             return;
         }
+        if (failed instanceof StreamException.DataLost lost && !lost.rolledBack()) {
+            fail(new StreamException.DataLost(lost.getMessage() + lossAdvice(segmentAtPosition())));
+            return;
+        }
         if (failed instanceof StreamException streamFailure) {
             fail(streamFailure);
             return;
         }
         if (failed instanceof LedgerException.DataLost) {
             fail(new StreamException.DataLost(
-                    "offset %d of stream %s cannot be read: %s; if it was truncated before a metadata restore, truncate the stream again"
-                            .formatted(readAhead.position(), name(), failed.getMessage())));
+                    "offset %d of stream %s cannot be read: %s; if it was truncated before a metadata restore, truncate the stream again%s"
+                            .formatted(
+                                    readAhead.position(),
+                                    name(),
+                                    failed.getMessage(),
+                                    lossAdvice(segmentAtPosition()))));
             return;
         }
         long stalled = loop.clock().nanos() - progressNanos;
@@ -589,6 +638,10 @@ final class TailingReader implements StreamReader, ReadAhead.Listener, MetadataF
             fail(otherwise);
             return;
         }
+        pass(to, reason);
+    }
+
+    private void pass(long to, Gap.Reason reason) {
         abandonSegment();
         readAhead.skip(to, reason);
         deliver();
@@ -616,7 +669,13 @@ final class TailingReader implements StreamReader, ReadAhead.Listener, MetadataF
         ReadHistory.Change change = history.update(newer, readAhead.position());
         awaitsRestore = change == ReadHistory.Change.UNDECIDED;
         switch (change) {
-            case CONTINUED -> advance();
+            case CONTINUED -> {
+                // The reader may have found a loss ahead of its caller, before an operator accepted that loss.
+                if (!closed && failure instanceof StreamException.DataLost && mayPass(segmentAtPosition())) {
+                    failure = null;
+                }
+                advance();
+            }
             case UNDECIDED -> {
                 abandonSegment();
                 prefetcher.close();

@@ -672,9 +672,13 @@ final class BatchingWriter implements StreamWriter {
                 request.options = request.options.withProducer(number);
             }
             RecordParts parts = request.recordParts();
-            StreamException refused = parts == null
-                    ? env.producers().refusal(number, request.count, env.name())
-                    : env.producers().refusal(number, parts, env.name());
+            StreamException refused = env.producers()
+                    .refusal(
+                            number,
+                            request.count,
+                            parts,
+                            () -> chain.knownMetadata().acceptedLosses(),
+                            env.name());
             if (refused == null) {
                 request.duplicateResult = parts != null
                         ? env.producers().findSplitDuplicate(number, request.count)

@@ -1,6 +1,7 @@
 package io.daybook.stream.writer;
 
 import io.daybook.base.time.CheckedClock;
+import io.daybook.stream.AcceptedLosses;
 import io.daybook.stream.AppendResult;
 import io.daybook.stream.ProducerSequence;
 import io.daybook.stream.StreamException;
@@ -21,6 +22,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -264,6 +266,48 @@ public final class ProducerTable {
                         next,
                         "producer %d of stream %s appends %d records at number %d, which repeats none of its last five appends; number %d comes next"
                                 .formatted(number.producer(), stream, records.size(), number.sequence(), next));
+    }
+
+    /**
+     * Returns why an append must be rejected in a stream that may have accepted losses, or null.
+     *
+     * <p>If the latest appends of a producer were lost, its next number leaves a gap. A native producer learns that the
+     * loss is accepted. For librdkafka any gap is fatal, so a Kafka producer counts as unknown instead, and may start
+     * at any number with its oldest batch.
+     *
+     * @param parts the batch of a Kafka producer, or null
+     */
+    @Nullable
+    StreamException refusal(
+            ProducerSequence number,
+            int records,
+            @Nullable RecordParts parts,
+            Supplier<AcceptedLosses> losses,
+            String stream) {
+        StreamException refused = parts == null ? refusal(number, records, stream) : refusal(number, parts, stream);
+        if (!(refused instanceof StreamException.SequenceGap gap)
+                || number.sequence() <= gap.expected()
+                || !isIdleSinceLoss(number.producer(), losses.get())) {
+            return refused;
+        }
+        String message = gap.getMessage() + "; the appends between them may be in an accepted loss";
+        if (parts == null) {
+            return new StreamException.SequenceGap(gap.expected(), message, true);
+        }
+        if (!parts.standing().oldest()) {
+            // An earlier batch may still be retried, and must then be recognized as a duplicate.
+            return new StreamException.UnknownProducer(message);
+        }
+        producers.remove(number.producer());
+        latest = null;
+        return refusal(number, parts, stream);
+    }
+
+    private boolean isIdleSinceLoss(long producer, AcceptedLosses losses) {
+        Producer state = Objects.requireNonNull(find(producer));
+        Run last = state.runs.peekLast();
+        return state.assigned == state.stored
+                && losses.ranges().stream().anyMatch(loss -> last == null || last.offset < loss.to());
     }
 
     /** Returns whether {@code number} directly follows the last complete append of its producer, if there is one. */

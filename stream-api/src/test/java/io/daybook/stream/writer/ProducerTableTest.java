@@ -4,7 +4,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.daybook.base.time.CheckedClock;
 import io.daybook.base.time.SystemClock;
+import io.daybook.stream.AcceptedLosses;
 import io.daybook.stream.Codec;
+import io.daybook.stream.Gap;
 import io.daybook.stream.LogRecord;
 import io.daybook.stream.ProducerSequence;
 import io.daybook.stream.StreamException;
@@ -85,5 +87,31 @@ class ProducerTableTest {
         assertThat(refusal(1, 11)).isNull();
         assertThat(refusal(2, 9)).isInstanceOf(StreamException.Invalid.class);
         assertThat(refusal(2, 13)).isNull();
+    }
+
+    private @Nullable StreamException refusalAfterLoss(long sequence, RecordParts.Standing standing, Gap... losses) {
+        EncodedRecords one = EncodedRecords.encode(List.of(LogRecord.of("x")), Codec.NONE);
+        return table.refusal(
+                ProducerSequence.ofRecords(1, 0, sequence),
+                1,
+                new RecordParts(List.of(one), standing),
+                () -> new AcceptedLosses(List.of(losses)),
+                "s");
+    }
+
+    @Test
+    void acceptsAGapOnlyInTheOldestBatchAfterAnAcceptedLoss() {
+        table.load(List.of(
+                entry(1).addRanges(STORED.toBuilder().setFirstOffset(100)).build()));
+        RecordParts.Standing oldest = new RecordParts.Standing(true, true);
+        Gap later = new Gap(103, 200, Gap.Reason.LOST);
+
+        assertThat(refusalAfterLoss(20, oldest)).isInstanceOf(StreamException.SequenceGap.class);
+        assertThat(refusalAfterLoss(20, oldest, new Gap(0, 100, Gap.Reason.LOST)))
+                .isInstanceOf(StreamException.SequenceGap.class);
+        assertThat(refusalAfterLoss(20, RecordParts.Standing.NONE, later))
+                .isInstanceOf(StreamException.UnknownProducer.class);
+        assertThat(table.findDuplicate(ProducerSequence.ofRecords(1, 0, 12), 1)).isNotNull();
+        assertThat(refusalAfterLoss(20, oldest, later)).isNull();
     }
 }
