@@ -100,6 +100,7 @@ const STATES = {
   RELEASED: ["plain", "not held"],
   EXPIRED: ["warning", "expired"],
   LOST: ["critical", "lost"],
+  LOSS_ACCEPTED: ["warning", "loss accepted"],
 };
 
 /** Renders a state as coloured text. The text alone is enough to tell the states apart. */

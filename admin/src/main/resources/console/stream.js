@@ -8,6 +8,7 @@ import { h } from "./dom.js";
 import { bytes, count, plural } from "./format.js";
 import { emptyState, errorMessage, figures, ledgerLink, pageHeader, stateBadge, streamHref, table, topicHref } from "./parts.js";
 import { RecordBrowser } from "./record-browser.js";
+import { max } from "./record-page.js";
 import { appendRecord, recordsTab } from "./records.js";
 import { isUnlimited, settingsTab } from "./settings.js";
 import { whenLoaded } from "./token.js";
@@ -52,7 +53,7 @@ export function view() {
   return [
     pageHeader(name, {
       parent: stream?.topic ? [topicHref(stream.topic, "partitions"), `Topic ${stream.topic}`] : ["#/streams", "Streams"],
-      badge: [stream?.topic && h("span.word", null, `partition ${stream.partition}`), stream?.compaction && h("span.word", null, "compacted"), archiveBadge(stream), stream?.sealed && h("span.word", null, "sealed")],
+      badge: [stream?.topic && h("span.word", null, `partition ${stream.partition}`), stream?.compaction && h("span.word", null, "compacted"), archiveBadge(stream), lossBadge(stream), stream?.sealed && h("span.word", null, "sealed")],
       actions: stream && !stream.sealed && h("button", { onclick: () => appendRecord(stream, onAppended) }, "Append record"),
     }),
     whenLoaded(source, (data) => [
@@ -81,10 +82,17 @@ function onAppended() {
 
 const recordsLabel = (stream) => (stream.compaction ? "Records, at most" : "Records");
 
+const isAccepted = (segment) => segment.state === "LOSS_ACCEPTED";
+
+const acceptedOffsets = ({ ledgers }, head) => ledgers.filter(isAccepted).reduce((sum, each) => sum + max(head, exact(each, "to")) - max(head, exact(each, "from")), 0n);
+
+const lossBadge = (stream) =>
+  stream && acceptedOffsets(stream, exact(stream, "head")) > 0n && h("a.word.warning", { href: streamHref(stream.name, "segments"), title: "Records are lost, and readers that accept holes skip them." }, "loss accepted");
+
 function summary(stream, { status, recordsPerSecond }) {
   const [head, tail] = [exact(stream, "head"), exact(stream, "tail")];
   return figures(
-    [recordsLabel(stream), count(tail - head), tail > head ? `offsets ${head} to ${tail - 1n}` : `next offset ${tail}`],
+    [recordsLabel(stream), count(tail - head - acceptedOffsets(stream, head)), tail > head ? `offsets ${head} to ${tail - 1n}` : `next offset ${tail}`],
     ["Size", bytes(status.bytes), `in ${plural(stream.segments, "segment")}`],
     ...commonFigures(status, recordsPerSecond),
   );
@@ -120,14 +128,14 @@ function segments(stream, details) {
     if (segment.from === undefined || (open && segment.state !== "OPEN")) return ["–", "–", "–"];
     const end = open ? exact(stream, "tail") : exact(segment, "to");
     const records = end - exact(segment, "from");
-    return [records > 0n ? String(end - 1n) : "–", count(records), bytes(open ? details && Math.max(0, details.stream.status.bytes - closedBytes) : segment.bytes)];
+    return [records > 0n ? String(end - 1n) : "–", count(isAccepted(segment) ? 0n : records), bytes(open ? details && Math.max(0, details.stream.status.bytes - closedBytes) : segment.bytes)];
   };
   return [
     h("p.quiet", null, `Each segment is stored in one ledger${stream.archive ? ", in the archive, or in both" : ""}. ${ledgers.length > SEGMENTS_MAX ? `The newest ${SEGMENTS_MAX} of ${count(ledgers.length)} are shown.` : "The newest segment comes first."}`),
     table(
       "Segments",
       [{ title: "Ledger", number: true }, { title: "State" }, { title: "First offset", number: true }, { title: "Last offset", number: true }, { title: recordsLabel(stream), number: true }, { title: "Size", number: true }],
-      ledgers.slice(-SEGMENTS_MAX).toReversed().map((each) => ({ key: `${each.ledger} ${each.fromString ?? each.from}`, cells: [each.ledger < 0 ? "archive" : ledgerLink(exact(each, "ledger")), stateBadge(each.state), first(each), ...extent(each)] })),
+      ledgers.slice(-SEGMENTS_MAX).toReversed().map((each) => ({ key: `${each.ledger} ${each.fromString ?? each.from}`, cells: [each.ledger < 0 ? (isAccepted(each) ? "–" : "archive") : ledgerLink(exact(each, "ledger")), stateBadge(each.state), first(each), ...extent(each)] })),
     ),
   ];
 }

@@ -395,11 +395,12 @@ final class AppendPipeline {
             return;
         }
         boolean unknown = inDoubt > 0 && !Redirects.isRaisedAfterDeduplication(failure);
-        // The stream can lack this producer's earlier requests for two reasons: it forgets idle producers, and a
-        // metadata restore can remove the appends of the previous writer.
+        // The stream can lack this producer's earlier requests for three reasons: it forgets idle producers, a
+        // metadata restore can remove the appends of the previous writer, and an operator can accept their loss.
         boolean producerLost = first.sequence() > 0
                 && (failure instanceof StreamException.UnknownProducer
-                        || (producerInherited && failure instanceof StreamException.SequenceGap));
+                        || (failure instanceof StreamException.SequenceGap gap
+                                && (producerInherited || gap.lossAccepted())));
         List<Append> requeued = new ArrayList<>();
         if (unknown) {
             inFlight.addFirst(first);

@@ -273,6 +273,12 @@ public final class ProxyNamespace extends ResolvingNamespace {
             throw new StreamException.Unsupported(
                     change + " without archiving, because the proxy does not support it; upgrade the proxy", null);
         }
+        if (Messages.policy(requested.getArchive()).exposureMax() != null
+                && !applied.getArchive().hasExposureMax()) {
+            throw new StreamException.Unsupported(
+                    change + " without a maximum exposure, because the proxy does not support it; upgrade the proxy",
+                    null);
+        }
         if (requested.getEventTimes() && !applied.hasEventTimes()) {
             throw new StreamException.Unsupported(
                     change + " without event times, because the proxy does not support them; upgrade the proxy", null);

@@ -148,6 +148,16 @@ record ProxyStream(ProxyNamespace namespace, String name, StreamCalls calls) imp
         return namespace.call(id(), () -> calls.forceClose(sequence));
     }
 
+    @Override
+    public CompletableFuture<StreamInfo> acceptLoss(long sequence) {
+        return namespace.call(id(), () -> calls.acceptLoss(sequence));
+    }
+
+    @Override
+    public CompletableFuture<StreamInfo> acceptLosses() {
+        return namespace.call(id(), calls::acceptLosses);
+    }
+
     /**
      * Checks that the stream still exists. This needs a separate call, because proxies of early releases ignore the
      * stream id in session requests.

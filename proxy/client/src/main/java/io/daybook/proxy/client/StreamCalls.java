@@ -398,8 +398,39 @@ final class StreamCalls {
     }
 
     CompletableFuture<StreamInfo> forceClose(long sequence) {
-        ForceCloseRequest.Builder request =
-                ForceCloseRequest.newBuilder().setId(id.value()).setSegment(sequence);
+        return forceClose(ForceCloseRequest.newBuilder().setSegment(sequence));
+    }
+
+    CompletableFuture<StreamInfo> acceptLoss(long sequence) {
+        return forceClose(ForceCloseRequest.newBuilder().setSegment(sequence).setAcceptLoss(true))
+                .thenApply(info -> {
+                    if (info.segments().stream()
+                            .anyMatch(segment -> segment.sequence() == sequence
+                                    && segment.state().equals("LOST"))) {
+                        throw lossNotAccepted(
+                                "segment %d of stream %s was abandoned, but its loss".formatted(sequence, name));
+                    }
+                    return info;
+                });
+    }
+
+    CompletableFuture<StreamInfo> acceptLosses() {
+        // A proxy of an earlier release looks for segment 0, which no stream has.
+        return forceClose(ForceCloseRequest.newBuilder().setAcceptLoss(true))
+                .exceptionallyCompose(Futures.on(
+                        StreamException.NotFound.class,
+                        notFound -> describe().<StreamInfo>thenApply(exists -> {
+                            throw lossNotAccepted("the loss in stream " + name);
+                        })));
+    }
+
+    private static StreamException lossNotAccepted(String loss) {
+        return new StreamException.Unsupported(
+                loss + " was not accepted, because the proxy does not support that; upgrade the proxy", null);
+    }
+
+    private CompletableFuture<StreamInfo> forceClose(ForceCloseRequest.Builder request) {
+        request.setId(id.value());
         return RetriedCall.<Stream>change(
                         pool,
                         (proxy, response) ->

@@ -4,6 +4,7 @@ import static io.daybook.proxy.kafka.group.GroupClients.eventually;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.linecorp.armeria.client.grpc.GrpcClients;
 import io.daybook.base.config.DataSize;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
@@ -22,7 +23,12 @@ import io.daybook.namespace.metadata.NamespaceFeatures;
 import io.daybook.namespace.metadata.NamespaceLayout;
 import io.daybook.proxy.kafka.group.GroupClients;
 import io.daybook.proxy.kafka.group.GroupConnection;
+import io.daybook.proxy.proto.AdminGrpc;
+import io.daybook.proxy.proto.Config;
+import io.daybook.proxy.proto.ConfigureRequest;
+import io.daybook.proxy.proto.CreateRequest;
 import io.daybook.proxy.server.ProxyProcess;
+import io.daybook.proxy.wire.Messages;
 import io.daybook.stream.ArchivePolicy;
 import io.daybook.stream.StartPosition;
 import io.daybook.stream.archive.ArchiveConfig;
@@ -140,6 +146,48 @@ final class ArchivedTopicsTest {
             daybook.configure(partition, stream -> stream.withArchive(ArchivePolicy.ON));
         }
         assertThat(described(ENABLE)).isEqualTo("true");
+    }
+
+    @Test
+    void olderGrpcClientsNeitherClearNorInheritTheMaximumExposure() {
+        initArchive();
+        ArchivePolicy bounded = ArchivePolicy.ON.withExposureMax(Duration.ofMinutes(5));
+        AdminGrpc.AdminBlockingStub grpc = GrpcClients.newClient(proxy.url(), AdminGrpc.AdminBlockingStub.class);
+        Config complete = Messages.of(daybook.defaults().withArchive(bounded));
+        Config older = complete.toBuilder()
+                .setArchive(complete.getArchive().toBuilder().clearExposureMax())
+                .build();
+        grpc.setDefaults(complete);
+        grpc.create(CreateRequest.newBuilder()
+                .setStream("bounded")
+                .setConfig(complete)
+                .build());
+
+        grpc.setDefaults(older);
+        grpc.configure(ConfigureRequest.newBuilder()
+                .setStream("bounded")
+                .setBefore(older)
+                .setAfter(older)
+                .build());
+        grpc.create(
+                CreateRequest.newBuilder().setStream("older").setConfig(older).build());
+
+        assertThat(daybook.defaults().archive()).isEqualTo(bounded);
+        assertThat(policy("bounded")).isEqualTo(bounded);
+        assertThat(policy("older")).isEqualTo(ArchivePolicy.ON);
+    }
+
+    @Test
+    void keepsTheMaximumExposureIfKafkasConfigsChange() throws Exception {
+        initArchive();
+        create(Map.of(ENABLE, "true"));
+        assertThat(patch("{\"exposureMax\":\"5m\"}")).contains("\"exposureMax\":\"5min\"");
+
+        set("local.retention.ms", "1000");
+        resetAll();
+
+        assertThat(policy("orders").exposureMax()).isEqualTo(Duration.ofMinutes(5));
+        assertThat(patch("{\"exposureMax\":null}")).contains("\"exposureMax\":\"unlimited\"");
     }
 
     @Test

@@ -88,6 +88,7 @@ public final class Failures {
                 .setCode(known.code().name())
                 .setNotApplied(known.outcome() == Outcome.NOT_APPLIED)
                 .setWriterReplaced(known instanceof StreamException.FenceRejected rejected && rejected.writerReplaced())
+                .setLossAccepted(known instanceof StreamException.SequenceGap gap && gap.lossAccepted())
                 .setOwner(owner(known));
         boolean retriable =
                 status(known.code()).getCode() == Status.Code.UNAVAILABLE || known instanceof StreamException.Throttled;
@@ -229,7 +230,7 @@ public final class Failures {
             case FENCE_REJECTED -> new StreamException.FenceRejected(actual, description, detail.getWriterReplaced());
             case PRODUCER_FENCED -> new StreamException.ProducerFenced(description);
             case UNKNOWN_PRODUCER -> new StreamException.UnknownProducer(description);
-            case SEQUENCE_GAP -> new StreamException.SequenceGap(actual, description);
+            case SEQUENCE_GAP -> new StreamException.SequenceGap(actual, description, detail.getLossAccepted());
             case CURSOR_FENCED -> new StreamException.CursorFenced(description);
             case UNAUTHENTICATED -> new StreamException.Unauthenticated(outcome, description);
             case DENIED -> new StreamException.Denied(outcome, description);

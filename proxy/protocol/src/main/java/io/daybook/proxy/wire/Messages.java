@@ -71,8 +71,8 @@ import org.jspecify.annotations.Nullable;
 
 /** Converts between protobuf messages and the values of the stream API. Record content is not copied into messages. */
 public final class Messages {
-    /** The value of a limit in {@link ArchivingConfig} that keeps all segments on the bookies. */
-    private static final long KEEP_ALL = -1;
+    /** The value of a limit in {@link ArchivingConfig} that stands for no limit. */
+    private static final long NO_ARCHIVE_LIMIT = -1;
 
     /**
      * How many appends of a producer one request can combine, unless each has one record. Each needs a frame in its
@@ -634,10 +634,12 @@ public final class Messages {
     public static ArchivingConfig of(ArchivePolicy policy) {
         Duration age = policy.keepLocal();
         DataSize size = policy.keepLocalSize();
+        Duration exposure = policy.exposureMax();
         return ArchivingConfig.newBuilder()
                 .setEnabled(policy.enabled())
-                .setKeepLocal(age == null ? KEEP_ALL : age.toMillis())
-                .setKeepLocalSize(size == null ? KEEP_ALL : size.bytes())
+                .setKeepLocal(age == null ? NO_ARCHIVE_LIMIT : age.toMillis())
+                .setKeepLocalSize(size == null ? NO_ARCHIVE_LIMIT : size.bytes())
+                .setExposureMax(exposure == null ? NO_ARCHIVE_LIMIT : exposure.toMillis())
                 .build();
     }
 
@@ -645,13 +647,15 @@ public final class Messages {
      * Converts an archive policy, in which an unset limit means no limit. Throws Invalid if a limit is out of range.
      */
     public static ArchivePolicy policy(ArchivingConfig config) {
-        long millis = config.hasKeepLocal() ? config.getKeepLocal() : KEEP_ALL;
-        long bytes = config.hasKeepLocalSize() ? config.getKeepLocalSize() : KEEP_ALL;
+        long millis = config.hasKeepLocal() ? config.getKeepLocal() : NO_ARCHIVE_LIMIT;
+        long bytes = config.hasKeepLocalSize() ? config.getKeepLocalSize() : NO_ARCHIVE_LIMIT;
+        long exposureMillis = config.hasExposureMax() ? config.getExposureMax() : NO_ARCHIVE_LIMIT;
         try {
             return new ArchivePolicy(
                     config.getEnabled(),
-                    millis == KEEP_ALL ? null : Duration.ofMillis(millis),
-                    bytes == KEEP_ALL ? null : DataSize.bytes(bytes));
+                    millis == NO_ARCHIVE_LIMIT ? null : Duration.ofMillis(millis),
+                    bytes == NO_ARCHIVE_LIMIT ? null : DataSize.bytes(bytes),
+                    exposureMillis == NO_ARCHIVE_LIMIT ? null : Duration.ofMillis(exposureMillis));
         } catch (IllegalArgumentException invalid) {
             throw new StreamException.Invalid("archive: %s; use -1 for no limit".formatted(invalid.getMessage()));
         }

@@ -1,5 +1,6 @@
 package io.daybook.proxy.console;
 
+import io.daybook.stream.AcceptedLosses;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
 
@@ -21,13 +22,18 @@ final class AppendRate {
     }
 
     void observe(long nanos, long tail) {
+        observe(nanos, tail, AcceptedLosses.NONE);
+    }
+
+    /** @param losses the ranges over which the tail has moved without appends */
+    void observe(long nanos, long tail, AcceptedLosses losses) {
         if (hasBaseline) {
             long elapsedNanos = nanos - baselineNanos;
             if (elapsedNanos < windowNanosMin) {
                 return;
             }
             // The tail moves backwards if older metadata is restored.
-            double exact = Math.max(0, tail - baselineTail) * 1e9 / elapsedNanos;
+            double exact = losses.recordsBetween(baselineTail, tail) * 1e9 / elapsedNanos;
             perSecond = Math.round(exact * 1000) / 1000.0;
         }
         hasBaseline = true;

@@ -11,6 +11,7 @@ import io.daybook.proxy.console.ConsoleResponses.PartitionRow;
 import io.daybook.proxy.console.ConsoleResponses.StreamRow;
 import io.daybook.proxy.console.ConsoleResponses.StreamSample;
 import io.daybook.proxy.console.ConsoleResponses.StreamStatus;
+import io.daybook.stream.AcceptedLosses;
 import io.daybook.stream.Retention;
 import io.daybook.stream.StreamInfo;
 import java.time.Duration;
@@ -38,6 +39,7 @@ final class TrackedStream {
     private StreamInfo.@Nullable TopicPartition topic;
     private long head;
     private long tail;
+    private AcceptedLosses losses = AcceptedLosses.NONE;
     private long readNanos;
 
     /** A time at which the namespace was listed, on both clocks. */
@@ -81,8 +83,9 @@ final class TrackedStream {
         topic = info.topic();
         head = info.head();
         tail = info.tail();
+        losses = info.acceptedLosses();
         readNanos = clock.nanos();
-        currentRate.observe(readNanos, tail);
+        currentRate.observe(readNanos, tail, losses);
     }
 
     /** Forgets any earlier stream of this name. The first records of a new stream count towards its rate. */
@@ -143,7 +146,7 @@ final class TrackedStream {
     /** Adds the result of the last read to the history, unless that read failed. */
     void sample() {
         if (status != null && problem == null) {
-            sampledRate.observe(readNanos, tail);
+            sampledRate.observe(readNanos, tail, losses);
             history.add(
                     readNanos, new StreamSample(status.time(), sampledRate.perSecond(), status.bytes(), status.lag()));
         }

@@ -168,7 +168,14 @@ final class AdminService extends AdminGrpc.AdminImplBase {
         StreamRef stream = Requests.stream(request.getStream(), request.getId());
         CallResults.unary(
                 client,
-                (service, caller) -> service.streams().forceClose(caller, stream, request.getSegment()),
+                (service, caller) -> {
+                    if (!request.getAcceptLoss()) {
+                        return service.streams().forceClose(caller, stream, request.getSegment());
+                    }
+                    return request.hasSegment()
+                            ? service.streams().acceptLoss(caller, stream, request.getSegment())
+                            : service.streams().acceptLosses(caller, stream);
+                },
                 Messages::of);
     }
 

@@ -190,6 +190,9 @@ final class Requests {
         if (config.hasKeepLocalSize()) {
             settings.keepLocalSize(policy.keepLocalSize());
         }
+        if (config.hasExposureMax()) {
+            settings.exposureMax(policy.exposureMax());
+        }
     }
 
     private static void addCompaction(CompactionConfig config, StreamSettings settings) {

@@ -5,6 +5,7 @@ final class ApiHeaders {
     static final String STREAM_ID = "daybook-stream-id";
     static final String NEXT_OFFSET = "daybook-next-offset";
     static final String TAIL_OFFSET = "daybook-tail-offset";
+    static final String LOST_OFFSETS = "daybook-lost-offsets";
     static final String END_OF_STREAM = "daybook-end-of-stream";
     static final String TIMESTAMP = "daybook-timestamp";
 

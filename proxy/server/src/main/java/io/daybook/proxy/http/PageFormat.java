@@ -10,6 +10,7 @@ import io.daybook.proxy.memory.ResponseMemory;
 import io.daybook.proxy.service.Page;
 import io.daybook.proxy.service.ServiceLimits;
 import io.daybook.proxy.transport.ResponseBody;
+import io.daybook.stream.Gap;
 import io.daybook.stream.ReadRecord;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -42,6 +43,11 @@ final class PageFormat {
                 .setLong(ApiHeaders.TAIL_OFFSET, page.tail());
         if (page.records().endOfStream()) {
             headers.set(ApiHeaders.END_OF_STREAM, "true");
+        }
+        long lost =
+                page.losses().stream().mapToLong(gap -> gap.to() - gap.from()).sum();
+        if (lost > 0) {
+            headers.setLong(ApiHeaders.LOST_OFFSETS, lost);
         }
         // The last page has no link, which tells a client that follows links to stop.
         if (page.next() < page.tail()) {
@@ -119,7 +125,18 @@ final class PageFormat {
             out.writeRaw(']');
             JsonBytes.appendLong(out, "next", ending.next());
             JsonBytes.appendLong(out, "tail", ending.tail());
+            appendLosses(ending.losses(), out);
             out.writeRaw(ending.records().endOfStream() ? ",\"endOfStream\":true}\n" : "}\n");
+        }
+    }
+
+    private static void appendLosses(List<Gap> losses, JsonGenerator out) throws IOException {
+        for (int i = 0; i < losses.size(); i++) {
+            out.writeRaw(i == 0 ? ",\"gaps\":[" : ",");
+            out.writeRaw("{\"reason\":\"LOST\"");
+            JsonBytes.appendLong(out, "from", losses.get(i).from());
+            JsonBytes.appendLong(out, "to", losses.get(i).to());
+            out.writeRaw(i == losses.size() - 1 ? "}]" : "}");
         }
     }
 

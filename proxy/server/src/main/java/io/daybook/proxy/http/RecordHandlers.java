@@ -177,6 +177,13 @@ final class RecordHandlers {
         ResponseMemory memory = memory(exchange);
         return fetch(exchange, query, memory)
                 .thenApply(page -> {
+                    for (Gap loss : page.losses()) {
+                        if (loss.from() <= offset) {
+                            throw new StreamException.DataLost(
+                                    "stream %s has lost its record at offset %d, and the loss is accepted; continue reading at offset %d"
+                                            .formatted(exchange.streamName(), offset, loss.to()));
+                        }
+                    }
                     if (page.next() > offset
                             && (page.records().isEmpty()
                                     || page.records().iterator().next().offset() != offset)) {

@@ -54,7 +54,7 @@ public final class CursorOperations {
         return run(
                 caller,
                 stream,
-                (found, cleanup) -> found.cursors().thenCombine(found.tail(), CursorOperations::statuses));
+                (found, cleanup) -> found.cursors().thenCombine(found.describe(), CursorOperations::statuses));
     }
 
     /** Returns one cursor with its lag. Fails with NotFound. */
@@ -121,7 +121,7 @@ public final class CursorOperations {
                                     () -> requireReached(found, offset, cleanup)
                                             .thenCompose(reached -> cancelIfAbandoned(
                                                     found.moveCursor(cursor, offset, reset, takeOver), cleanup)))
-                            .thenCompose(moved -> found.tail().thenApply(tail -> status(moved, tail)))));
+                            .thenCompose(moved -> found.describe().thenApply(info -> status(moved, info)))));
         });
     }
 
@@ -198,20 +198,20 @@ public final class CursorOperations {
     private static CompletableFuture<CursorStatus> get(LogStream stream, String cursor) {
         return stream.findCursor(cursor)
                 .thenCombine(
-                        stream.tail(),
-                        (found, tail) -> status(
+                        stream.describe(),
+                        (found, info) -> status(
                                 found.orElseThrow(() -> StreamException.NotFound.ofCursor(
                                         "stream %s has no cursor '%s'; commit an offset to create it"
                                                 .formatted(stream.name(), cursor))),
-                                tail));
+                                info));
     }
 
-    private static List<CursorStatus> statuses(List<CursorInfo> cursors, long tail) {
-        return cursors.stream().map(cursor -> status(cursor, tail)).toList();
+    private static List<CursorStatus> statuses(List<CursorInfo> cursors, StreamInfo stream) {
+        return cursors.stream().map(cursor -> status(cursor, stream)).toList();
     }
 
-    private static CursorStatus status(CursorInfo cursor, long tail) {
-        return new CursorStatus(cursor, Math.max(0, tail - cursor.offset()));
+    private static CursorStatus status(CursorInfo cursor, StreamInfo stream) {
+        return new CursorStatus(cursor, stream.recordsBetween(cursor.offset(), stream.tail()));
     }
 
     private CompletableFuture<LogStream> open(StreamRef stream) {

@@ -316,7 +316,7 @@ final class PageReader {
          */
         CompletableFuture<Page> read(int bytesMax) {
             return readMore(ServiceLimits.records(query.limit()), bytesMax)
-                    .exceptionallyCompose(failure -> isDamage(Futures.cause(failure)) && !isEmpty()
+                    .exceptionallyCompose(failure -> isDamage(Futures.cause(failure)) && !(isEmpty() && gaps.isEmpty())
                             ? CompletableFuture.completedFuture(page(false))
                             : CompletableFuture.failedFuture(failure));
         }
@@ -380,7 +380,9 @@ final class PageReader {
             }
             gaps.addAll(chunk.gaps());
             next = reader.offset();
-            return chunk.isEmpty() || chunk.endOfStream()
+            // Clients take a page without records for the end, so a loss alone does not end the page.
+            boolean passedLoss = chunk.gaps().stream().anyMatch(gap -> gap.reason() == Gap.Reason.LOST);
+            return (chunk.isEmpty() && !passedLoss) || chunk.endOfStream()
                     ? CompletableFuture.completedFuture(page(chunk.endOfStream()))
                     : readMore(limit - chunk.size(), bytes - size);
         }

@@ -83,13 +83,13 @@ public final class StreamOperations {
                 caller,
                 Action.CREATE,
                 name,
-                cleanup -> withDefaults(settings)
+                cleanup -> withDefaults(settings, settings.describesNewStream())
                         .thenCompose(config -> namespace.createAtVersion(name, config, nameVersion))
                         .thenCompose(LogStream::describe));
     }
 
-    private CompletableFuture<StreamConfig> withDefaults(StreamSettings settings) {
-        return settings.isComplete()
+    private CompletableFuture<StreamConfig> withDefaults(StreamSettings settings, boolean complete) {
+        return complete
                 ? CompletableFuture.completedFuture(settings.applyTo(StreamConfig.DEFAULT))
                 : namespace.defaults().thenApply(settings::applyTo);
     }
@@ -182,7 +182,7 @@ public final class StreamOperations {
                 cleanup -> updates.run(
                         DEFAULTS_QUEUE,
                         cleanup,
-                        () -> withDefaults(changes)
+                        () -> withDefaults(changes, changes.isComplete())
                                 .thenCompose(next -> namespace.setDefaults(next).thenApply(done -> next))));
     }
 
@@ -229,6 +229,16 @@ public final class StreamOperations {
     /** Marks a segment whose bookies are permanently gone as lost, so that the stream can be written again. */
     public CompletableFuture<StreamInfo> forceClose(Caller caller, StreamRef stream, long segment) {
         return dispatcher.runOn(caller, Action.FORCE_CLOSE, stream, found -> found.forceClose(segment));
+    }
+
+    /** Marks a segment as lost, unless it is lost already, and accepts that loss. */
+    public CompletableFuture<StreamInfo> acceptLoss(Caller caller, StreamRef stream, long segment) {
+        return dispatcher.runOn(caller, Action.FORCE_CLOSE, stream, found -> found.acceptLoss(segment));
+    }
+
+    /** Accepts the loss of all segments that are lost already. */
+    public CompletableFuture<StreamInfo> acceptLosses(Caller caller, StreamRef stream) {
+        return dispatcher.runOn(caller, Action.FORCE_CLOSE, stream, LogStream::acceptLosses);
     }
 
     private CompletableFuture<LogStream> open(StreamRef stream) {

@@ -53,6 +53,8 @@ public final class StreamSettings {
     private @Nullable Duration keepLocal;
     private boolean hasKeepLocalSize;
     private @Nullable DataSize keepLocalSize;
+    private boolean hasExposureMax;
+    private @Nullable Duration exposureMax;
     private @Nullable Map<String, String> properties;
     private final Map<String, @Nullable String> propertyChanges = new TreeMap<>();
 
@@ -208,6 +210,13 @@ public final class StreamSettings {
         return this;
     }
 
+    /** Sets how long a record may stay outside the archive; null for no limit. */
+    public StreamSettings exposureMax(@Nullable Duration value) {
+        hasExposureMax = true;
+        exposureMax = value;
+        return this;
+    }
+
     /** Replaces all properties. */
     public StreamSettings properties(Map<String, String> value) {
         properties = Map.copyOf(value);
@@ -222,6 +231,14 @@ public final class StreamSettings {
 
     /** Returns whether every setting is set, so that the result of {@link #applyTo} does not depend on its argument. */
     boolean isComplete() {
+        return hasExposureMax && describesNewStream();
+    }
+
+    /**
+     * Returns whether a new stream takes nothing from the defaults. That includes the complete settings of a client
+     * that does not know the maximum exposure.
+     */
+    boolean describesNewStream() {
         return hasKeepLocal
                 && hasKeepLocalSize
                 && Stream.of(
@@ -289,7 +306,8 @@ public final class StreamSettings {
                     .archive(new ArchivePolicy(
                             requireNonNullElse(archive, base.archive().enabled()),
                             hasKeepLocal ? keepLocal : base.archive().keepLocal(),
-                            hasKeepLocalSize ? keepLocalSize : base.archive().keepLocalSize()))
+                            hasKeepLocalSize ? keepLocalSize : base.archive().keepLocalSize(),
+                            hasExposureMax ? exposureMax : base.archive().exposureMax()))
                     .build();
             Retention retention = next.retention();
             return next.withRetention(new Retention(
