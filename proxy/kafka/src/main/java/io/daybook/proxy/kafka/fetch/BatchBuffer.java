@@ -1,5 +1,6 @@
 package io.daybook.proxy.kafka.fetch;
 
+import io.daybook.proxy.kafka.api.BatchHeaders;
 import io.daybook.proxy.kafka.api.ResponseRecords;
 import io.daybook.proxy.kafka.fetch.KafkaBatchEncoder.Extent;
 import io.daybook.proxy.memory.MemoryBudget.Reservation;
@@ -10,6 +11,7 @@ import io.daybook.stream.record.BufferLease;
 import io.daybook.stream.record.KafkaBody;
 import io.daybook.stream.record.RecordFormat;
 import io.netty.buffer.ByteBuf;
+import java.nio.ByteBuffer;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
@@ -21,7 +23,8 @@ import org.jspecify.annotations.Nullable;
  * The stored batches of one partition that have been read but not yet sent. They are converted only when they are
  * sent, because they are smaller in their stored form. The compressed batch of a Kafka producer is sent unchanged.
  *
- * <p>Every buffered batch has a record to send. A hole only advances the {@link #end}.
+ * <p>Every buffered batch has a record to send. A hole only advances the {@link #end}, unless it is at the
+ * end of the partition; see {@link #markEnd}.
  *
  * <p>Thread safety: confined to the connection's thread.
  */
@@ -30,6 +33,7 @@ final class BatchBuffer {
     static final int TAKE_BYTES = 1 << 20;
 
     private static final int BATCH_OVERHEAD_BYTES = 96;
+    private static final long NO_TIMESTAMP = -1;
     // An encoder takes more memory than a small result.
     private static final int DEFERRED_BYTES_MIN = 2 << 10;
 
@@ -38,6 +42,8 @@ final class BatchBuffer {
     private final ArrayDeque<Entry> entries = new ArrayDeque<>();
     private long position;
     private long end;
+    // The offset to which an empty batch must move the consumer after the entries, or -1.
+    private long markedEnd = -1;
     private long storedBytes;
     private long estimatedBytes;
     private boolean createTimeOnly;
@@ -95,6 +101,8 @@ final class BatchBuffer {
             for (StoredBatch batch : batches) {
                 Entry entry = entryOf(batch, Math.max(end, batch.firstOffset()), shared);
                 if (entry.extent().end() > entry.from()) {
+                    // A record moves the consumer past the hole before it.
+                    markedEnd = -1;
                     entries.add(entry);
                     storedBytes += batch.size();
                     estimatedBytes += entry.estimate();
@@ -109,6 +117,15 @@ final class BatchBuffer {
     /** Reports that there are no further records before {@code offset}. */
     void skipTo(long offset) {
         end = Math.max(end, offset);
+    }
+
+    /**
+     * Moves the consumer to {@link #end} with an empty batch, as Kafka does after compaction. Without a record after a
+     * hole, the consumer's position would never reach the end offset. Some clients cannot read an empty batch, so it is
+     * not sent if a record is added first.
+     */
+    void markEnd() {
+        markedEnd = end;
     }
 
     private Entry entryOf(StoredBatch batch, long from, boolean shared) {
@@ -146,7 +163,7 @@ final class BatchBuffer {
     }
 
     boolean isEmpty() {
-        return entries.isEmpty();
+        return entries.isEmpty() && markedEnd < 0;
     }
 
     /** Returns the number of converted bytes for which memory is already reserved. */
@@ -157,12 +174,13 @@ final class BatchBuffer {
     /** Estimates the size of the unsent records after conversion. */
     long availableBytes() {
         Entry first = entries.peek();
+        int markBytes = markedEnd < 0 ? 0 : BatchHeaders.BYTES;
         if (first == null) {
-            return 0;
+            return markBytes;
         }
         Extent extent = first.extent();
         long sent = Math.max(0, position - extent.start());
-        return estimatedBytes - first.estimate() * sent / (extent.end() - extent.start());
+        return markBytes + estimatedBytes - first.estimate() * sent / (extent.end() - extent.start());
     }
 
     /**
@@ -207,11 +225,25 @@ final class BatchBuffer {
             storedBytes -= next.batch().size();
             estimatedBytes -= next.estimate();
         }
+        if (markedEnd >= 0
+                && entries.isEmpty()
+                && (BatchHeaders.BYTES <= bytesMax - size || (atLeastOne && size == 0))) {
+            taken.add(emptyBatchBefore(markedEnd));
+            position = markedEnd;
+            markedEnd = -1;
+        }
         if (taken.isEmpty()) {
             return ResponseRecords.EMPTY;
         }
         charge();
         return new ResponseRecords(taken, sent);
+    }
+
+    /** Returns a batch that covers only the last offset of a hole, because an offset delta has only 32 bits. */
+    private static EncodedBatch emptyBatchBefore(long offset) {
+        byte[] bytes = new byte[BatchHeaders.BYTES];
+        BatchHeaders.write(ByteBuffer.wrap(bytes), offset - 1, 0, 0, 0, NO_TIMESTAMP, NO_TIMESTAMP);
+        return new EncodedBatch(bytes, offset);
     }
 
     /**
@@ -237,7 +269,10 @@ final class BatchBuffer {
     void clear() {
         if (!entries.isEmpty()) {
             end = Math.max(position, entries.getFirst().from());
+        } else if (markedEnd >= 0) {
+            end = position;
         }
+        markedEnd = -1;
         entries.clear();
         storedBytes = 0;
         estimatedBytes = 0;

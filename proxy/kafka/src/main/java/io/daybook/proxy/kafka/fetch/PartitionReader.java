@@ -323,7 +323,14 @@ final class PartitionReader implements CatchUpTurns.Holder {
         from.shared = sharers > 0;
         from.ended = records.endOfStream();
         tail = Math.max(tail, buffer.end());
+        if (records.isEmpty() && buffer.end() == tail && endsWithLoss(records)) {
+            buffer.markEnd();
+        }
         readAhead();
+    }
+
+    private static boolean endsWithLoss(Records records) {
+        return !records.gaps().isEmpty() && records.gaps().getLast().reason() == Gap.Reason.LOST;
     }
 
     @Override

@@ -23,7 +23,8 @@ import org.apache.kafka.common.requests.ListOffsetsResponse;
 final class TimestampSearch {
     private static final int SCAN_BYTES = 256 << 10;
     private static final int SCAN_RECORDS = 4096;
-    // Truncated records are reported as gaps, which checkComplete turns into a retriable error.
+    // Truncated records are reported as gaps, which checkComplete turns into a retriable error. Holes and
+    // accepted losses are passed.
     private static final ReaderOptions DECODED = ReaderOptions.skipping(Gap.Reason.TRUNCATED, Gap.Reason.REMOVED);
     private static final ReaderOptions STORED = DECODED.withStored(true);
 
@@ -58,10 +59,11 @@ final class TimestampSearch {
      */
     CompletableFuture<Found> largest(Deadline deadline) {
         return stream.describe().thenCompose(info -> {
-            if (info.head() >= end) {
+            long last = info.acceptedLosses().offsetBefore(end, 1);
+            if (last < info.head()) {
                 return CompletableFuture.completedFuture(Found.NOTHING);
             }
-            return withReader(StartPosition.offset(end - 1), STORED, TimestampSearch::readLargestTime)
+            return withReader(StartPosition.offset(last), STORED, TimestampSearch::readLargestTime)
                     .thenCompose(this::firstFrom)
                     .thenCompose(found -> found.equals(Found.NOTHING)
                             ? withReader(StartPosition.head(), STORED, reader -> scan(reader, found, deadline))
@@ -107,7 +109,7 @@ final class TimestampSearch {
 
     private static void checkComplete(SearchReader reader, Records records) {
         if ((records.isEmpty() && records.gaps().isEmpty())
-                || records.gaps().stream().anyMatch(gap -> gap.reason() != Gap.Reason.REMOVED)) {
+                || records.gaps().stream().anyMatch(gap -> gap.reason() == Gap.Reason.TRUNCATED)) {
             throw new KafkaStorageException("offset %d was not read in time".formatted(reader.offset()));
         }
     }
