@@ -101,7 +101,7 @@ final class ResumeCheck {
             throw failure;
         }
         if (stored == null) {
-            return "compaction has removed it";
+            return "compaction has removed it, or it is lost";
         }
         if (!stored.equals(withoutTxid(skipped.record()))) {
             throw mismatch(skipped, stored, offset);
@@ -119,7 +119,7 @@ final class ResumeCheck {
         };
     }
 
-    /** Returns the record at {@code offset}, or null if compaction has removed it. */
+    /** Returns the record at {@code offset}, or null if it is in a hole or an accepted loss. */
     private @Nullable LogRecord read(long offset) {
         try (StreamReader reader = namespace
                 .openReader(

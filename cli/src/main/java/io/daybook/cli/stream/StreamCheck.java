@@ -104,6 +104,12 @@ final class StreamCheck extends ConnectedCommand {
     }
 
     private static void check(StreamInfo.Segment segment, Connection connection, List<String> problems) {
+        if (segment.lossAccepted()) {
+            System.err.printf(
+                    "the loss of segment %d is accepted, with offsets %d to %d%n",
+                    segment.sequence(), segment.startOffset(), segment.endOffset());
+            return;
+        }
         if (segment.state().equals("LOST")) {
             problems.add("segment %d is lost, with offsets %d to %d"
                     .formatted(segment.sequence(), segment.startOffset(), segment.endOffset()));

@@ -82,7 +82,7 @@ final class StreamCompact extends StreamCommand.SingleStreamCommand {
                 stream.requestCompaction().join(),
                 tail);
         long clean = checkedStatus(info).cleanOffset();
-        if (clean < tail) {
+        if (info.recordsBetween(clean, tail) > 0) {
             System.err.printf("offsets %d to %d remain uncompacted%s%n", clean, tail - 1, explainLimit(info.config()));
         }
         printStream(info);

@@ -92,12 +92,13 @@ final class StreamCursors extends CommandGroup {
             LogStream stream = open(namespace);
             PartitionNotice.start(namespace, name()).join();
             long tail = stream.tail().join();
+            StreamInfo info = stream.describe().join();
             Table<CursorRow> table = new Table<>(CursorRow.class);
             for (CursorInfo cursor : stream.cursors().join()) {
                 table.add(new CursorRow(
                         cursor.name(),
                         cursor.offset(),
-                        Math.max(0, tail - cursor.offset()),
+                        info.recordsBetween(cursor.offset(), tail),
                         cursor.holder().isEmpty() ? "none" : cursor.holder(),
                         Instant.ofEpochMilli(cursor.updatedMillis()).toString()));
             }

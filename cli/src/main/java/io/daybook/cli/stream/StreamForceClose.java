@@ -15,6 +15,7 @@ import io.daybook.stream.StartPosition;
 import io.daybook.stream.StreamInfo;
 import io.daybook.stream.archive.Archive;
 import io.daybook.stream.metadata.StreamMetadata;
+import java.util.List;
 import java.util.Objects;
 import java.util.Set;
 import java.util.concurrent.CompletionException;
@@ -25,7 +26,7 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 
-/** {@code daybook stream force-close}: abandons a segment whose bookies are permanently lost. */
+/** {@code daybook stream force-close}: abandons a segment whose bookies are permanently lost, and accepts losses. */
 @Command(
         name = "force-close",
         description =
@@ -36,16 +37,31 @@ final class StreamForceClose extends StreamCommand.SingleStreamCommand {
 
     @Option(
             names = "--segment",
-            required = true,
             paramLabel = "SEQ",
-            description = "the segment's number, as shown by 'stream info'")
-    private long segment;
+            description = "the segment's number, as shown by 'stream info'; required without --accept-loss")
+    private @Nullable Long sequence;
+
+    @Option(
+            names = "--accept-loss",
+            description =
+                    "let Kafka consumers and readers that accept holes pass the segment; without --segment, all segments that are lost already")
+    private boolean acceptLoss;
 
     @Mixin
     private final ConfirmOptions confirm = new ConfirmOptions();
 
     // Null if the command connects through a proxy.
     private @Nullable StreamNodes nodes;
+
+    @Override
+    protected void check() {
+        super.check();
+        if (sequence == null && !acceptLoss) {
+            throw new CommandFailure(
+                    ExitCode.USAGE,
+                    "name the segment to abandon with --segment SEQ, or accept the existing losses with --accept-loss");
+        }
+    }
 
     @Override
     void prepare(Connection connection) {
@@ -55,12 +71,47 @@ final class StreamForceClose extends StreamCommand.SingleStreamCommand {
     @Override
     int run(Namespace namespace) {
         LogStream stream = open(namespace);
-        if (confirm.isDryRun()) {
-            checkNoIntactCopy(stream);
-        }
-        String action = "abandon segment %d of stream %s and its records".formatted(segment, name());
+        return sequence == null ? acceptLosses(stream) : abandon(stream, sequence);
+    }
+
+    private int acceptLosses(LogStream stream) {
         if (confirm.isConfirmed()) {
-            printStream(stream.forceClose(segment).join());
+            StreamInfo after = stream.acceptLosses().join();
+            if (after.segments().stream().noneMatch(StreamInfo.Segment::lossAccepted)) {
+                reportNoLoss();
+            }
+            printStream(after);
+            return ExitCode.OK;
+        }
+        StreamInfo info = stream.describe().join();
+        List<String> lost = info.segments().stream()
+                .filter(found -> found.state().equals("LOST"))
+                .map(found -> "segment %d (offsets %d to %d)"
+                        .formatted(found.sequence(), found.startOffset(), found.endOffset() - 1))
+                .toList();
+        if (lost.isEmpty()) {
+            reportNoLoss();
+        } else {
+            confirm.proceed("accept the loss of %s of stream %s".formatted(String.join(", ", lost), name()));
+        }
+        printStream(info);
+        return ExitCode.OK;
+    }
+
+    private void reportNoLoss() {
+        System.err.printf(
+                "stream %s has no segment in the state LOST; to abandon an unreadable segment, add --segment SEQ%n",
+                name());
+    }
+
+    private int abandon(LogStream stream, long segment) {
+        if (confirm.isDryRun()) {
+            checkNoIntactCopy(stream, segment);
+        }
+        String action = "abandon segment %d of stream %s and its records%s"
+                .formatted(segment, name(), acceptLoss ? ", and accept the loss" : "");
+        if (confirm.isConfirmed()) {
+            printStream((acceptLoss ? stream.acceptLoss(segment) : stream.forceClose(segment)).join());
             return ExitCode.OK;
         }
         StreamInfo info = null;
@@ -68,7 +119,7 @@ final class StreamForceClose extends StreamCommand.SingleStreamCommand {
             info = stream.describe()
                     .orTimeout(DESCRIBE_TIMEOUT_SECONDS, TimeUnit.SECONDS)
                     .join();
-            printWhatIsReadable(stream, info);
+            printWhatIsReadable(stream, info, segment);
         } catch (CommandFailure | CompletionException unknown) {
             Throwable cause = Futures.cause(unknown);
             String reason = cause instanceof TimeoutException
@@ -89,7 +140,7 @@ final class StreamForceClose extends StreamCommand.SingleStreamCommand {
     }
 
     /** Reads the segment, so that the operator notices a wrong segment number, or bookies that have returned. */
-    private void printWhatIsReadable(LogStream stream, StreamInfo info) {
+    private static void printWhatIsReadable(LogStream stream, StreamInfo info, long segment) {
         for (StreamInfo.Segment found : info.segments()) {
             long from = Math.max(info.head(), found.startOffset());
             long to = found.state().equals("OPEN") ? info.tail() : found.endOffset();
@@ -105,7 +156,7 @@ final class StreamForceClose extends StreamCommand.SingleStreamCommand {
         }
     }
 
-    private void checkNoIntactCopy(LogStream stream) {
+    private void checkNoIntactCopy(LogStream stream, long segment) {
         if (nodes == null) {
             if (stream.describe().join().archive() != null) {
                 System.err.println(

@@ -196,15 +196,27 @@ abstract class StreamPrinter extends StreamCommand.SingleStreamCommand {
         ConsumedCursor consumed = cursor;
         if (consumed == null) {
             Records records = read.join();
-            write(records);
+            write(records, end);
             return records;
         }
         Records records = consumed.await(read);
-        consumed.printAndCommit(() -> write(records), Math.min(end, reader.offset()));
+        consumed.printAndCommit(() -> write(records, end), Math.min(end, reader.offset()));
         return records;
     }
 
-    private void write(Records records) {
+    /** Warns of the accepted losses that a read has passed before the offset {@code end}. */
+    static void reportLosses(String source, Records records, long end) {
+        for (Gap gap : records.gaps()) {
+            if (gap.reason() == Gap.Reason.LOST && gap.from() < end) {
+                System.err.printf(
+                        "warning: skipped the offsets %d to %d of %s, whose loss is accepted%n",
+                        gap.from(), gap.to() - 1, source);
+            }
+        }
+    }
+
+    private void write(Records records, long end) {
+        reportLosses("stream " + name(), records, end);
         records.forEach(record -> encoding.print(out, record));
         out.flush();
     }

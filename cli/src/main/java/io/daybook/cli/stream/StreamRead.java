@@ -7,6 +7,7 @@ import io.daybook.namespace.Namespace;
 import io.daybook.stream.LogStream;
 import io.daybook.stream.StartPosition;
 import io.daybook.stream.StreamException;
+import io.daybook.stream.StreamInfo;
 import io.daybook.stream.StreamReader;
 import io.daybook.stream.metadata.CompactionState;
 import java.util.concurrent.CompletionException;
@@ -102,10 +103,9 @@ final class StreamRead extends StreamPrinter {
         if (start.kind() != StartPosition.Kind.LAST) {
             return start;
         }
-        long offset = tail - start.value();
-        return offset > stream.describe().join().head()
-                ? StartPosition.offsetIn(stream.id(), offset)
-                : StartPosition.head();
+        StreamInfo info = stream.describe().join();
+        long offset = info.acceptedLosses().offsetBefore(tail, start.value());
+        return offset > info.head() ? StartPosition.offsetIn(stream.id(), offset) : StartPosition.head();
     }
 
     /**

@@ -6,8 +6,10 @@ import io.daybook.cli.support.CommandFailure;
 import io.daybook.cli.support.ExitCode;
 import io.daybook.namespace.Namespace;
 import io.daybook.namespace.Topics;
+import io.daybook.stream.AcceptedLosses;
 import io.daybook.stream.LogStream;
 import io.daybook.stream.ReadRecord;
+import io.daybook.stream.Records;
 import io.daybook.stream.StartPosition;
 import io.daybook.stream.StreamReader;
 import io.daybook.stream.metadata.CompactionState;
@@ -79,7 +81,7 @@ final class TopicRead extends TopicCommand.Base {
     private long printed;
 
     /** A partition, with its head and tail at the start of the command. */
-    private record Partition(int index, LogStream stream, long head, long tail) {}
+    private record Partition(int index, LogStream stream, long head, long tail, AcceptedLosses losses) {}
 
     @Override
     protected void check() {
@@ -142,7 +144,8 @@ final class TopicRead extends TopicCommand.Base {
                         .thenCompose(stream -> stream.describe()
                                 .thenCombine(
                                         stream.tail(),
-                                        (info, tail) -> new Partition(index, stream, info.head(), tail))),
+                                        (info, tail) -> new Partition(
+                                                index, stream, info.head(), tail, info.acceptedLosses()))),
                 (index, opening) -> {
                     try {
                         opened.add(opening.join());
@@ -182,8 +185,10 @@ final class TopicRead extends TopicCommand.Base {
         long next = Math.max(reader.offset(), limit);
         long printedWithoutHoles = printed + limit - reader.offset();
         while (printed < count && reader.offset() < limit) {
-            for (ReadRecord record :
-                    StreamPrinter.readBefore(reader, limit, count - printed).join()) {
+            Records records =
+                    StreamPrinter.readBefore(reader, limit, count - printed).join();
+            StreamPrinter.reportLosses(label(partition.index()), records, limit);
+            for (ReadRecord record : records) {
                 encoding.print(out, partition.index(), record);
                 printed++;
             }
@@ -205,7 +210,7 @@ final class TopicRead extends TopicCommand.Base {
         StartPosition head = StartPosition.headOf(partition.stream().id());
         if (last != null) {
             // The current tail may be far ahead of the one at which the output ends.
-            long offset = partition.tail() - last;
+            long offset = partition.losses().offsetBefore(partition.tail(), last);
             return offset > partition.head()
                     ? StartPosition.offsetIn(partition.stream().id(), offset)
                     : head;

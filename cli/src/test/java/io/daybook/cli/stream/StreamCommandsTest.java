@@ -241,6 +241,37 @@ class StreamCommandsTest {
     }
 
     @Test
+    void acceptsALossSoThatCommandsPassItAndDoNotCountIt() {
+        for (String line : List.of("1\n", "2\n", "3\n", "4\n")) {
+            feed(line, "append", "accepted", "--create").assertSucceeded(1);
+        }
+        run("cursor", "set", "accepted", "c", "1").assertSucceeded(1);
+        run("force-close", "accepted", "--yes").assertFailed(ExitCode.USAGE, "--segment");
+        assertThat(run("force-close", "accepted", "--accept-loss", "--yes").err())
+                .contains("no segment in the state");
+        run("force-close", "accepted", "--segment", "2", "--yes").assertSucceeded(0);
+        run("force-close", "accepted", "--accept-loss").assertFailed(ExitCode.USAGE, "--yes");
+        assertThat(run("force-close", "accepted", "--accept-loss", "--dry-run").err())
+                .contains("would accept the loss of segment 2 (offsets 1 to 1)");
+        assertThat(run("read", "accepted").err()).contains("--accept-loss");
+
+        assertThat(run("force-close", "accepted", "--accept-loss", "--yes").text())
+                .contains("LOSS_ACCEPTED");
+        assertThat(run("force-close", "accepted", "--segment", "3", "--accept-loss", "--yes")
+                        .code())
+                .isZero();
+
+        CommandOutcome read = run("read", "accepted", "--last", "2");
+        assertThat(read.lines()).containsExactly("1", "4");
+        assertThat(read.err()).contains("skipped the offsets 1 to 1", "skipped the offsets 2 to 2");
+        CommandOutcome topic = CommandOutcome.daybook("topic", "read", "accepted", "--last", "2", "--metadata", uri);
+        assertThat(topic.lines()).hasSize(2);
+        assertThat(topic.err()).contains("skipped the offsets 1 to 1");
+        assertThat(run("cursor", "list", "accepted", "-o", "json").text()).contains("\"behind\":1,");
+        assertThat(run("check", "accepted", "--records").err()).contains("records read: 2", "problems: 0");
+    }
+
+    @Test
     void acceptsOffsetsTimesAndCursorsAsPositions() {
         feed("1\n2\n3\n", "append", "places", "--create").assertSucceeded(1);
         run("cursor", "set", "places", "report", "2").assertSucceeded(1);
