@@ -350,6 +350,14 @@ groups:
           summary: A closed segment has waited more than an hour for {{ $labels.instance }} to copy it
           action: Check for failures or an unfinished restore. Otherwise raise janitor.rewrite.rate, or add janitors.
 
+      - alert: DaybookArchiveExposureExceeded
+        expr: max by (stream_namespace) (daybook_archive_exposure_exceeded_streams) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: Records in {{ $labels.stream_namespace }} stay outside the archive for longer than their stream permits
+          action: Run `daybook archive status`, which shows each stream's exposure and last failure.
+
       - alert: DaybookArchiveRequestsFailing
         expr: >-
           sum by (instance) (rate(daybook_archive_requests_total{outcome!~"ok|absent"}[5m]))

@@ -724,6 +724,8 @@ tests:
       - {series: 'daybook_janitor_archive_failing_streams{instance="p2"}', values: 0x5 1x5 0x100}
       - {series: 'daybook_janitor_archive_uncopied_seconds{instance="p1"}', values: 0+60x100}
       - {series: 'daybook_janitor_archive_uncopied_seconds{instance="p2"}', values: 0+60x70 0x30}
+      - {series: 'daybook_archive_exposure_exceeded_streams{instance="p1", stream_namespace="/a"}', values: 0x5 2x100}
+      - {series: 'daybook_archive_exposure_exceeded_streams{instance="p1", stream_namespace="/b"}', values: 0x5 1x2 0x100}
       - {series: 'daybook_archive_requests_total{instance="p1", outcome="ok"}', values: 5x100}
       - {series: 'daybook_archive_requests_total{instance="p1", outcome="denied"}', values: 0x5 2+2x100}
       - {series: 'daybook_archive_requests_total{instance="p2", outcome="ok"}', values: 0+100x100}
@@ -746,6 +748,14 @@ tests:
             exp_annotations:
               summary: "A closed segment has waited more than an hour for p1 to copy it"
               action: "Check for failures or an unfinished restore. Otherwise raise janitor.rewrite.rate, or add janitors."
+      - {alertname: DaybookArchiveExposureExceeded, eval_time: 8m, exp_alerts: []}
+      - alertname: DaybookArchiveExposureExceeded
+        eval_time: 15m
+        exp_alerts:
+          - exp_labels: {stream_namespace: /a, severity: warning}
+            exp_annotations:
+              summary: "Records in /a stay outside the archive for longer than their stream permits"
+              action: "Run `daybook archive status`, which shows each stream's exposure and last failure."
       - {alertname: DaybookArchiveRequestsFailing, eval_time: 10m, exp_alerts: []}
       - alertname: DaybookArchiveRequestsFailing
         eval_time: 25m

@@ -53,6 +53,9 @@ public final class LogConfigurator extends ContextAwareBase implements Configura
         logs.getLogger("io.grpc.netty").setLevel(Level.WARN);
         // At DEBUG, these log the headers of S3 requests, with the session token. Daybook reports failures itself.
         logs.getLogger("software.amazon.awssdk").setLevel(Level.ERROR);
+        // Logs a stack trace whenever a web proxy refuses a tunnel.
+        logs.getLogger("software.amazon.awssdk.http.nio.netty.internal.Http1TunnelConnectionPool")
+                .setLevel(Level.OFF);
         logs.getLogger("io.netty.handler.logging").setLevel(Level.WARN);
         return ExecutionStatus.DO_NOT_INVOKE_NEXT_IF_ANY;
     }

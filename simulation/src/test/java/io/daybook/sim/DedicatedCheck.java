@@ -87,6 +87,20 @@ record DedicatedCheck(String bug, String type, String method, List<?> arguments)
                     "EVICTS_OLDER_RELEASE", "sim.stream.ProxyFailoverTest", "neverEvictsAProxyThatWouldNotReturn"),
             new DedicatedCheck(
                     "KEEPS_RESPONSE_TIMEOUT", "sim.stream.ProxyFailoverTest", "evictsAtMostTwiceForPeriodicPauses"),
+            new DedicatedCheck(
+                    "RESTORES_WITHOUT_NEWEST_COPY",
+                    "sim.cluster.DisasterTest",
+                    "restoresTheArchivedRecordsAndSkipsTheOffsetsOfTheOthers"),
+            new DedicatedCheck(
+                    "RESTORES_WITHOUT_GAP",
+                    "sim.cluster.DisasterTest",
+                    "restoresTheArchivedRecordsAndSkipsTheOffsetsOfTheOthers"),
+            new DedicatedCheck(
+                    "KEEPS_CURSOR_IN_GAP",
+                    "sim.cluster.DisasterTest",
+                    "restoresTheArchivedRecordsAndSkipsTheOffsetsOfTheOthers"),
+            new DedicatedCheck(
+                    "REHEARSAL_ARCHIVES", "sim.cluster.DisasterTest", "aRehearsalChangesNoObjectAndAcceptsNoAppend"),
             new DedicatedCheck("MISSES_WIPE", "sim.ledger.DurableAuditTest", "refillsBookieWipedWhileNoAuditorRan"),
             new DedicatedCheck(
                     "COLLECTS_AFTER_RESTORE",

@@ -88,10 +88,16 @@ final class CompatibilityWithA9b0f047Test {
         Fixture.unpack(COMMIT, directory);
         try (EmbeddedBookies bookies = EmbeddedBookies.start(3);
                 Daybook client = Daybook.connect(bookies.uri().toString())) {
-            daybook("archive", "restore", directory.resolve("archive").toString(), "--yes", "--metadata=" + bookies.uri());
+            daybook(
+                    "archive",
+                    "restore",
+                    directory.resolve("archive").toString(),
+                    "--yes",
+                    "--metadata=" + bookies.uri());
 
             assertThat(read(client, "table")).containsSubsequence("2:c=3", "3:a=4", "5:d=6", "6:c=7");
-            ProxyConfig config = ProxyConfig.builder().kafka(KafkaPortConfig.at(0)).build();
+            ProxyConfig config =
+                    ProxyConfig.builder().kafka(KafkaPortConfig.at(0)).build();
             try (ProxyProcess proxy = ProxyProcess.start(ProxyProcess.Config.of(bookies.uri(), config))) {
                 assertThat(consume(proxy)).isEqualTo(ORDERS);
             }

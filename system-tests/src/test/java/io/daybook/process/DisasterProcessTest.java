@@ -75,7 +75,8 @@ final class DisasterProcessTest {
         String location = store.location("daybook");
         startCluster("first");
         streamsClassPath = sandbox.compile(
-                "WordCount.java", Programs.classPath("org.apache.kafka:kafka-streams:4.4.0", KafkaEcosystemTest.LOGGER));
+                "WordCount.java",
+                Programs.classPath("org.apache.kafka:kafka-streams:4.4.0", KafkaEcosystemTest.LOGGER));
         daybook("archive", "init", location);
         daybook("stream", "defaults", "--archive=on", "--keep-local=0s", "--exposure-max=10s");
         sandbox.createTopic("lines", 2);
@@ -86,8 +87,8 @@ final class DisasterProcessTest {
         sandbox.readUntil("counts", "be=2");
 
         AtomicBoolean loaded = new AtomicBoolean(true);
-        KafkaProducer<String, String> producer =
-                new KafkaProducer<>(Map.of("bootstrap.servers", sandbox.broker()), new StringSerializer(), new StringSerializer());
+        KafkaProducer<String, String> producer = new KafkaProducer<>(
+                Map.of("bootstrap.servers", sandbox.broker()), new StringSerializer(), new StringSerializer());
         CompletableFuture<Void> load = CompletableFuture.runAsync(() -> produceWhile(loaded, producer));
         await(() -> acknowledged.size() > 100);
         long groupOffset = consumeInGroup(50).lastKey() + 1;
@@ -112,7 +113,10 @@ final class DisasterProcessTest {
         assertThat(afterGap).isGreaterThan(acknowledged.lastKey());
         assertContinue(consumeInGroup(archivedEnd - groupOffset + 1), groupOffset, archivedEnd, afterGap);
         assertContinue(
-                consumeWithCursor(archivedEnd - 30 + 1, ReaderOptions.skipping(Gap.Reason.REMOVED)), 30, archivedEnd, afterGap);
+                consumeWithCursor(archivedEnd - 30 + 1, ReaderOptions.skipping(Gap.Reason.REMOVED)),
+                30,
+                archivedEnd,
+                afterGap);
         Process streams = startStreams("second-state");
         sandbox.produce("lines", List.of("be be be again"));
         assertThat(sandbox.readUntil("counts", "again=1")).contains("to=2").doesNotContain("to=3", "to=4");
@@ -138,9 +142,10 @@ final class DisasterProcessTest {
 
     private void assertContinue(NavigableMap<Long, String> received, long from, long archivedEnd, long afterGap) {
         assertThat(received.keySet())
-                .containsExactlyElementsOf(LongStream.concat(LongStream.range(from, archivedEnd), LongStream.of(afterGap))
-                        .boxed()
-                        .toList());
+                .containsExactlyElementsOf(
+                        LongStream.concat(LongStream.range(from, archivedEnd), LongStream.of(afterGap))
+                                .boxed()
+                                .toList());
         assertThat(received).containsAllEntriesOf(acknowledged.subMap(from, archivedEnd));
     }
 
@@ -161,10 +166,14 @@ final class DisasterProcessTest {
     /** Consumes and commits exactly {@code count} records. */
     private NavigableMap<Long, String> consumeInGroup(long count) {
         Map<String, Object> settings = Map.of(
-                "bootstrap.servers", sandbox.broker(),
-                "group.id", "billing",
-                "auto.offset.reset", "earliest",
-                "enable.auto.commit", false);
+                "bootstrap.servers",
+                sandbox.broker(),
+                "group.id",
+                "billing",
+                "auto.offset.reset",
+                "earliest",
+                "enable.auto.commit",
+                false);
         NavigableMap<Long, String> received = new ConcurrentSkipListMap<>();
         try (var consumer = new KafkaConsumer<>(settings, new StringDeserializer(), new StringDeserializer())) {
             consumer.subscribe(List.of(EVENTS.topic()));
@@ -210,17 +219,23 @@ final class DisasterProcessTest {
     }
 
     private long copiedOffset() {
-        String status = daybook("archive", "status", EVENTS.topic(), "-o", "json").text();
+        String status =
+                daybook("archive", "status", EVENTS.topic(), "-o", "json").text();
         return Long.parseLong(status.replaceAll("(?s).*\"copiedOffset\":(\\d+).*", "$1"));
     }
 
     private Daybook connect() {
-        return Daybook.connect(metadata, Map.of("client.archive.credentials-file", store.credentialsFile().toString()));
+        return Daybook.connect(
+                metadata,
+                Map.of(
+                        "client.archive.credentials-file",
+                        store.credentialsFile().toString()));
     }
 
     private Process startStreams(String state) throws Exception {
         return sandbox.start(
-                directory.resolve("streams.log"), KafkaSandbox.java(streamsClassPath, "WordCount", sandbox.broker(), state));
+                directory.resolve("streams.log"),
+                KafkaSandbox.java(streamsClassPath, "WordCount", sandbox.broker(), state));
     }
 
     private void startCluster(String name) throws Exception {
@@ -265,6 +280,10 @@ final class DisasterProcessTest {
     }
 
     private static void await(Callable<Boolean> condition) {
-        Awaitility.await().pollInSameThread().pollInterval(Duration.ofMillis(500)).atMost(WAIT_MAX).until(condition);
+        Awaitility.await()
+                .pollInSameThread()
+                .pollInterval(Duration.ofMillis(500))
+                .atMost(WAIT_MAX)
+                .until(condition);
     }
 }

@@ -362,7 +362,8 @@ record ChainPlan(
             long offset = Math.max(knownEnd > end && !kept.isEmpty() ? knownEnd : end, head);
             long copied = evidence.archived().copiedOffset();
             if (copied > offset) {
-                losses.add("no bookie and no copy has the offsets %d to %d, which were archived".formatted(offset, copied - 1));
+                losses.add("no bookie and no copy has the offsets %d to %d, which were archived"
+                        .formatted(offset, copied - 1));
                 offset = copied;
             }
             long sealed = evidence.archived().sealedOffset();
@@ -376,8 +377,9 @@ record ChainPlan(
                 losses.add("no bookie has the segment that starts at offset " + end);
                 offset = Math.max(offset, end + UpkeepMutations.LOST_OFFSETS);
             } else if (copied == Archived.UNKNOWN && mayContinueInArchive(last)) {
-                losses.add("any records from offset %d on may have been only in the archive, which lacks the stream's info"
-                        .formatted(offset));
+                losses.add(
+                        "any records from offset %d on may have been only in the archive, which lacks the stream's info"
+                                .formatted(offset));
                 offset += UpkeepMutations.LOST_OFFSETS;
             } else if (evidence.mayLackRecords()
                     && stream.state() == LifeState.ACTIVE

@@ -353,7 +353,9 @@ final class StreamCopies {
         boolean mayLackCopies = archive == null ? uncertain : !isDeleted() && !purged;
         // The info of a cluster that this one has replaced describes another history.
         boolean infoCounts = mayLackCopies
-                && infoGeneration >= ArchiveFormat.generationNumber(stream.stored().getArchive().getGeneration());
+                && infoGeneration
+                        >= ArchiveFormat.generationNumber(
+                                stream.stored().getArchive().getGeneration());
         return new ChainPlan.Archived(
                 head,
                 mayLackCopies,

@@ -12,7 +12,6 @@ import io.daybook.proxy.server.KafkaPortConfig;
 import io.daybook.proxy.server.ProxyConfig;
 import io.daybook.proxy.server.ProxyProcess;
 import io.daybook.stream.LogRecord;
-import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Map;
@@ -56,9 +55,13 @@ final class ArchiveRestoreCommandTest {
             append(old, "orders");
         }
         try (Admin admin = admin(oldProxy)) {
-            admin.alterConsumerGroupOffsets("billing", Map.of(ORDERS, COMMITTED)).all().get();
+            admin.alterConsumerGroupOffsets("billing", Map.of(ORDERS, COMMITTED))
+                    .all()
+                    .get();
         }
-        Awaiting.until("the commit is visible", () -> run(old, "group describe billing").text().contains("orders"));
+        Awaiting.until(
+                "the commit is visible",
+                () -> run(old, "group describe billing").text().contains("orders"));
         Awaiting.until("the janitor has started", () -> run(old, "archive run").code() == ExitCode.OK);
     }
 
@@ -122,7 +125,8 @@ final class ArchiveRestoreCommandTest {
         append(old, "local");
         Path backup = directory.resolve("backup");
         ok(old, "cluster backup " + backup);
-        run(next, "cluster restore --bookies-lost --load-only --yes " + backup).assertFailed(ExitCode.USAGE, "--load-only");
+        run(next, "cluster restore --bookies-lost --load-only --yes " + backup)
+                .assertFailed(ExitCode.USAGE, "--load-only");
 
         assertThat(ok(next, "cluster restore --bookies-lost --yes " + backup).err())
                 .contains("1 streams of the backup are not in the archive");
@@ -142,22 +146,29 @@ final class ArchiveRestoreCommandTest {
             writer.append(LogRecord.of("x"));
             Awaiting.until(
                     "the record has an age",
-                    () -> ok(old, "archive status orders/1 -o json").text().matches("(?s).*\"exposureSeconds\":[1-9].*"));
+                    () -> ok(old, "archive status orders/1 -o json")
+                            .text()
+                            .matches("(?s).*\"exposureSeconds\":[1-9].*"));
         }
     }
 
     private static ProxyProcess startProxy(EmbeddedBookies cluster) {
         return ProxyProcess.start(ProxyProcess.Config.of(
-                cluster.uri(), ProxyConfig.builder().kafka(KafkaPortConfig.at(0)).build()));
+                cluster.uri(),
+                ProxyConfig.builder().kafka(KafkaPortConfig.at(0)).build()));
     }
 
     private static Admin admin(ProxyProcess proxy) {
-        return Admin.create(Map.of("bootstrap.servers", proxy.kafkaAddress().orElseThrow().toString()));
+        return Admin.create(
+                Map.of("bootstrap.servers", proxy.kafkaAddress().orElseThrow().toString()));
     }
 
     private static OffsetAndMetadata committed(ProxyProcess proxy) throws Exception {
         try (Admin admin = admin(proxy)) {
-            return admin.listConsumerGroupOffsets("billing").partitionsToOffsetAndMetadata().get().get(ORDERS);
+            return admin.listConsumerGroupOffsets("billing")
+                    .partitionsToOffsetAndMetadata()
+                    .get()
+                    .get(ORDERS);
         }
     }
 
@@ -169,8 +180,9 @@ final class ArchiveRestoreCommandTest {
     }
 
     private static CommandOutcome run(EmbeddedBookies cluster, String line) {
-        return CommandOutcome.daybook(Stream.concat(Stream.of(line.split(" ")), Stream.of("--metadata=" + cluster.uri()))
-                .toArray(String[]::new));
+        return CommandOutcome.daybook(
+                Stream.concat(Stream.of(line.split(" ")), Stream.of("--metadata=" + cluster.uri()))
+                        .toArray(String[]::new));
     }
 
     private static CommandOutcome ok(EmbeddedBookies cluster, String line) {

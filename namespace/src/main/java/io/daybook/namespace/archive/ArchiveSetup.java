@@ -210,8 +210,7 @@ public final class ArchiveSetup {
                                 ? new ArchiveCatalog(archive).infoGenerations().thenCompose(infos -> {
                                     long newest = infos.values().stream().reduce(0L, Math::max);
                                     // The object of a later generation may be lost too. With that of an earlier one,
-                                    // the store
-                                    // may be a replica from before the last takeover.
+                                    // the store may be a replica from before the last takeover.
                                     return newest > own || (newest < own && !generations.isEmpty())
                                             ? loop.completed(false)
                                             : hasAnyOf(infos.keySet());
@@ -467,7 +466,8 @@ public final class ArchiveSetup {
     }
 
     private Promise<Void> probe(ArchiveLocation location) {
-        return StoreProbe.run(location.getUri(), config, entropy, loop).thenAccept(warnings -> warnings.forEach(onWarning));
+        return StoreProbe.run(location.getUri(), config, entropy, loop)
+                .thenAccept(warnings -> warnings.forEach(onWarning));
     }
 
     /** The workers have used the previous store until now. */

@@ -7,10 +7,10 @@ import io.daybook.base.seam.MetaStore;
 import io.daybook.namespace.client.NamespaceConfig;
 import io.daybook.namespace.metadata.NamespaceLayout;
 import io.daybook.namespace.metadata.StreamNodes;
-import io.daybook.namespace.summary.GroupSource;
 import io.daybook.namespace.retention.Janitor;
 import io.daybook.namespace.retention.JanitorConfig;
 import io.daybook.namespace.retention.RewriteLimits;
+import io.daybook.namespace.summary.GroupSource;
 import io.daybook.proxy.follow.SharedTails;
 import io.daybook.proxy.memory.ProxyMemory;
 import io.daybook.proxy.owned.Limits;
@@ -177,15 +177,15 @@ final class ClusterProxy {
         Loop loop = client.loop();
         StreamNodes streamNodes = new StreamNodes(store, layout, config.recordSegmentsMax());
         Janitor janitor = new Janitor(
-                        store,
-                        layout,
-                        streamNodes,
-                        client.ledgers(),
-                        JanitorConfig.of(config.writer()),
-                        config.archive(),
-                        address(),
-                        node.entropy(),
-                        loop);
+                store,
+                layout,
+                streamNodes,
+                client.ledgers(),
+                JanitorConfig.of(config.writer()),
+                config.archive(),
+                address(),
+                node.entropy(),
+                loop);
         janitor.start(REWRITE_LIMITS);
         janitor.archiveNamespace(GroupSource.NONE, client.namespace());
     }

@@ -58,7 +58,8 @@ final class Disaster {
         world.runFor(Duration.ofMillis(random.between(100, 1_500)));
         catalog.streams().keySet().forEach(this::consumeAll);
         load.run();
-        Mode mode = List.of(Mode.DISASTER, Mode.DISASTER, Mode.REHEARSAL, Mode.MOVE).get(random.below(4));
+        Mode mode =
+                List.of(Mode.DISASTER, Mode.DISASTER, Mode.REHEARSAL, Mode.MOVE).get(random.below(4));
         if (mode == Mode.MOVE && areAllArchived()) {
             tool.runFinal();
         } else {
@@ -67,7 +68,9 @@ final class Disaster {
         }
         // No time passes until the objects are copied.
         SortedMap<String, StreamMetadata> before = new TreeMap<>();
-        catalog.streams().forEach((name, stream) -> before.put(name, archive.metadata(stream.handle().id())));
+        catalog.streams()
+                .forEach((name, stream) ->
+                        before.put(name, archive.metadata(stream.handle().id())));
         restore(new NewCluster(cluster), mode, before);
     }
 
@@ -90,7 +93,8 @@ final class Disaster {
     private void restore(NewCluster target, Mode mode, SortedMap<String, StreamMetadata> before) {
         if (mode == Mode.REHEARSAL) {
             target.store()
-                    .onChange(key -> Invariant.REHEARSAL_READS.report(target.world(), "a rehearsal has changed " + key));
+                    .onChange(
+                            key -> Invariant.REHEARSAL_READS.report(target.world(), "a rehearsal has changed " + key));
         }
         if (random.flip()) {
             target.interruptRestore(mode, random.magnitude(1, 2_000));
@@ -115,7 +119,12 @@ final class Disaster {
     }
 
     private static void checkRecords(
-            NewCluster target, StreamChecks checks, TrackedStream stream, LogStream restored, StreamMetadata old, Mode mode) {
+            NewCluster target,
+            StreamChecks checks,
+            TrackedStream stream,
+            LogStream restored,
+            StreamMetadata old,
+            Mode mode) {
         long end = mode == Mode.MOVE ? stream.acknowledgedTail() : ArchiveState.archivedOffset(old);
         long head = target.world().await(restored.describe()).head();
         try {
@@ -134,15 +143,16 @@ final class Disaster {
     private static void checkCursor(NewCluster target, LogStream restored) {
         SimWorld world = target.world();
         CursorInfo cursor = world.await(restored.findCursor(CURSOR))
-                .orElseThrow(() -> Invariant.CONSUMERS_MISS_NOTHING.violation(restored.name() + " has lost its cursor"));
+                .orElseThrow(
+                        () -> Invariant.CONSUMERS_MISS_NOTHING.violation(restored.name() + " has lost its cursor"));
         var info = world.await(restored.describe());
         long end = info.segments().stream()
                 .filter(segment -> segment.state().equals("CLOSED"))
                 .mapToLong(segment -> segment.endOffset())
                 .reduce(info.head(), Math::max);
         if (cursor.offset() > end) {
-            throw Invariant.CONSUMERS_MISS_NOTHING.violation(
-                    "the cursor of %s is at %d, but its records end at %d".formatted(restored.name(), cursor.offset(), end));
+            throw Invariant.CONSUMERS_MISS_NOTHING.violation("the cursor of %s is at %d, but its records end at %d"
+                    .formatted(restored.name(), cursor.offset(), end));
         }
     }
 
@@ -152,8 +162,9 @@ final class Disaster {
         StreamWriter writer = world.await(restored.openWriter(WriterOptions.DEFAULT));
         long offset = world.await(writer.append(stream.record("successor", 0))).firstOffset();
         if (offset < stream.acknowledgedTail() || (mode == Mode.MOVE && offset != old.endOfEnded())) {
-            throw Invariant.OFFSETS_UNIQUE.violation("%s continues at offset %d after %s, but had acknowledged offset %d"
-                    .formatted(stream, offset, mode, stream.acknowledgedTail() - 1));
+            throw Invariant.OFFSETS_UNIQUE.violation(
+                    "%s continues at offset %d after %s, but had acknowledged offset %d"
+                            .formatted(stream, offset, mode, stream.acknowledgedTail() - 1));
         }
         if (mode == Mode.MOVE) {
             stream.acknowledgements().stream()
@@ -164,7 +175,8 @@ final class Disaster {
         world.await(writer.close());
     }
 
-    private static void checkDuplicate(SimWorld world, StreamWriter writer, TrackedStream stream, Acknowledgement last) {
+    private static void checkDuplicate(
+            SimWorld world, StreamWriter writer, TrackedStream stream, Acknowledgement last) {
         AppendResult again = world.await(writer.append(
                 List.of(stream.record(last.producer(), last.sequence())),
                 AppendOptions.DEFAULT.withProducer(

@@ -40,8 +40,11 @@ final class MoveTool {
         this.world = cluster.world();
         this.node = cluster.newNode("archive run");
         this.client = world.await(cluster.connect(node));
-        this.layout = NamespaceLayout.of(cluster.namespaceConfig().streamRoot(), cluster.namespaceConfig().namespace());
-        this.streams = new StreamNodes(client.store(), layout).withArchive(cluster.archive().config(), new Metrics(), client.loop());
+        this.layout = NamespaceLayout.of(
+                cluster.namespaceConfig().streamRoot(),
+                cluster.namespaceConfig().namespace());
+        this.streams = new StreamNodes(client.store(), layout)
+                .withArchive(cluster.archive().config(), new Metrics(), client.loop());
         this.archive = Objects.requireNonNull(streams.archive());
         this.groups = groups;
         this.move = new PlannedMove(client.store(), layout, archive, groups);
@@ -65,7 +68,8 @@ final class MoveTool {
 
     void updateNamespaceObject() {
         world.await(Async.on(client.loop(), new NamespaceFeatures(client.store(), layout, client.loop())::currentPolicy)
-                .thenCompose(policy -> new NamespaceObject(client.store(), layout, archive, groups).update(policy, () -> true)));
+                .thenCompose(policy ->
+                        new NamespaceObject(client.store(), layout, archive, groups).update(policy, () -> true)));
     }
 
     /** Has the {@code info} of a stream written now, and leaves its open segment alone. */
@@ -86,7 +90,10 @@ final class MoveTool {
 
     void runFinal() {
         world.await(move.block(
-                client.ledgers(), cluster.namespaceConfig().writer().upkeep(), CheckedClock.of(node.clock()), node.entropy()));
+                client.ledgers(),
+                cluster.namespaceConfig().writer().upkeep(),
+                CheckedClock.of(node.clock()),
+                node.entropy()));
         run();
         world.await(move.markFinal());
     }
@@ -98,10 +105,12 @@ final class MoveTool {
     }
 
     StreamMetadata metadata(StreamId stream) {
-        return world.await(Async.on(client.loop(), () -> new StreamMetadataHandle(streams, stream, client.loop()).read()));
+        return world.await(
+                Async.on(client.loop(), () -> new StreamMetadataHandle(streams, stream, client.loop()).read()));
     }
 
     private void change(StreamId stream, Mutation mutation) {
-        world.await(Async.on(client.loop(), () -> new StreamMetadataHandle(streams, stream, client.loop()).change(mutation)));
+        world.await(Async.on(
+                client.loop(), () -> new StreamMetadataHandle(streams, stream, client.loop()).change(mutation)));
     }
 }

@@ -40,7 +40,8 @@ final class NewCluster {
         SimObjectStore objects = old.archive().store();
         objects.keys("").forEach(key -> store().write(key, objects.read(key)));
         this.tool = cluster.newNode("archive restore");
-        this.namespace = world.await(cluster.connect(cluster.newNode("application"))).namespace();
+        this.namespace =
+                world.await(cluster.connect(cluster.newNode("application"))).namespace();
     }
 
     SimWorld world() {
@@ -61,7 +62,9 @@ final class NewCluster {
     }
 
     NamespaceLayout layout() {
-        return NamespaceLayout.of(cluster.namespaceConfig().streamRoot(), cluster.namespaceConfig().namespace());
+        return NamespaceLayout.of(
+                cluster.namespaceConfig().streamRoot(),
+                cluster.namespaceConfig().namespace());
     }
 
     /** Returns the offsets that the restore has passed to the group streams, which the simulator does not decode. */

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.daybook.backup.reconcile.Findings;
 import io.daybook.backup.reconcile.LedgerOutcome;
 import io.daybook.backup.reconcile.RestoreOptions;
+import io.daybook.base.config.DataSize;
 import io.daybook.ledger.metadata.RestoreReports;
 import io.daybook.ledger.metadata.Rollback;
 import io.daybook.namespace.StreamName;
@@ -35,13 +36,12 @@ import io.daybook.stream.archive.ArchiveFormat;
 import io.daybook.stream.metadata.ArchiveState;
 import io.daybook.stream.metadata.SegmentInfo;
 import io.daybook.stream.metadata.StreamMetadata;
+import io.daybook.stream.metadata.UpkeepMutations;
 import io.daybook.stream.metadata.proto.ArchiveIndex;
 import io.daybook.stream.metadata.proto.ArchiveLocation;
 import io.daybook.stream.metadata.proto.ArchiveStreamInfo;
 import io.daybook.stream.metadata.proto.GarbageCopy;
 import java.nio.charset.StandardCharsets;
-import io.daybook.base.config.DataSize;
-import io.daybook.stream.metadata.UpkeepMutations;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -252,7 +252,9 @@ class ArchiveRestoreTest {
         assertThat(metadata("s").segments())
                 .extracting(SegmentInfo::state)
                 .containsExactly(SegmentInfo.State.CLOSED, SegmentInfo.State.CLOSED, SegmentInfo.State.LOST);
-        assertThat(metadata("s").endOfEnded()).as("no offset is used again").isEqualTo(2 + UpkeepMutations.LOST_OFFSETS);
+        assertThat(metadata("s").endOfEnded())
+                .as("no offset is used again")
+                .isEqualTo(2 + UpkeepMutations.LOST_OFFSETS);
         assertThat(metadata("s").stored().getArchive().getGarbageList()).isEmpty();
         assertThat(tool.neededLedgers()).hasSize(2);
     }
@@ -273,7 +275,9 @@ class ArchiveRestoreTest {
 
         assertThat(tool.neededLedgers())
                 .extracting(LedgerOutcome::reason)
-                .containsExactly("the stream does not list the copy of segment 1 in the archive", "the stream does not list the copy of segment 2 in the archive");
+                .containsExactly(
+                        "the stream does not list the copy of segment 1 in the archive",
+                        "the stream does not list the copy of segment 2 in the archive");
         release(PLAIN);
         resume();
 

@@ -52,7 +52,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.Consumer;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -74,7 +73,11 @@ final class DisasterTest {
     @BeforeEach
     void createArchive() {
         ArchiveSetup setup = new ArchiveSetup(
-                tool.client().store(), layout, cluster.archive().config(), world.node("init").entropy(), tool.client().loop());
+                tool.client().store(),
+                layout,
+                cluster.archive().config(),
+                world.node("init").entropy(),
+                tool.client().loop());
         world.await(setup.plan(SimArchive.URI, ArchiveSetup.Mode.KEEP).thenCompose(change -> setup.apply(change, old)));
     }
 
@@ -111,8 +114,11 @@ final class DisasterTest {
                 .returns(3L, ArchiveGroupOffset::getOffset)
                 .returns("note", ArchiveGroupOffset::getMetadata);
         assertThat(next.world().await(next.namespace().defaults()).archive()).isEqualTo(ARCHIVED.archive());
-        SimCluster.Client admin = next.world().await(next.cluster().connect(next.cluster().newNode("admin")));
-        assertThat(next.world().await(new AccessStore(admin.store(), layout, admin.loop()).read()).rules())
+        SimCluster.Client admin =
+                next.world().await(next.cluster().connect(next.cluster().newNode("admin")));
+        assertThat(next.world()
+                        .await(new AccessStore(admin.store(), layout, admin.loop()).read())
+                        .rules())
                 .containsExactly(rule);
         assertThat(append(next, "s")).isEqualTo(3 + GAP);
         assertThat(read(next, "s")).containsExactly(0L, 1L, 2L, 3 + GAP);
@@ -188,7 +194,8 @@ final class DisasterTest {
 
         tool.cancelFinal();
         append(world, old, "s");
-        assertThatThrownBy(() -> new NewCluster(cluster).restore(Mode.MOVE, false)).hasMessageContaining("no final mark");
+        assertThatThrownBy(() -> new NewCluster(cluster).restore(Mode.MOVE, false))
+                .hasMessageContaining("no final mark");
     }
 
     @Test
@@ -254,7 +261,8 @@ final class DisasterTest {
     }
 
     private void assertIncomplete(NewCluster next, String prefix, String problem) {
-        List<String> keys = store.keys("").stream().filter(key -> key.startsWith(prefix)).toList();
+        List<String> keys =
+                store.keys("").stream().filter(key -> key.startsWith(prefix)).toList();
         keys.forEach(next.store()::remove);
 
         ArchiveRestoreReport report = next.restore(Mode.DISASTER, false);
@@ -279,7 +287,9 @@ final class DisasterTest {
         ArchiveRestoreReport report = new NewCluster(cluster).restore(Mode.DISASTER, false);
 
         assertThat(report.problems()).isEmpty();
-        assertThat(report.streams()).extracting(ArchiveRestoreReport.Row::stream).containsExactly("s");
+        assertThat(report.streams())
+                .extracting(ArchiveRestoreReport.Row::stream)
+                .containsExactly("s");
     }
 
     @Test
@@ -292,12 +302,16 @@ final class DisasterTest {
         next.restore(Mode.DISASTER, false);
 
         assertThat(read(next, "s")).containsExactly(0L);
-        assertThat(next.store().keys(ArchiveFormat.GENERATIONS)).singleElement().asString().contains("/2-");
+        assertThat(next.store().keys(ArchiveFormat.GENERATIONS))
+                .singleElement()
+                .asString()
+                .contains("/2-");
     }
 
     @Test
     void completesTopicsAndGivesANameToTheNewerStream() {
-        TopicInfo topic = world.await(old.topics().create("t", 2, new TopicConfig(ARCHIVED, TopicConfig.Cleanup.DELETE)));
+        TopicInfo topic =
+                world.await(old.topics().create("t", 2, new TopicConfig(ARCHIVED, TopicConfig.Cleanup.DELETE)));
         append(world, old, "t");
         LogStream older = create("name", 1);
         tool.run();
@@ -311,11 +325,14 @@ final class DisasterTest {
         tool.run();
         NewCluster next = new NewCluster(cluster);
         outdated.forEach(next.store()::write);
-        next.store().keys(ArchiveFormat.streamPrefix(world.await(old.open("t/2")).id())).forEach(next.store()::remove);
+        next.store()
+                .keys(ArchiveFormat.streamPrefix(world.await(old.open("t/2")).id()))
+                .forEach(next.store()::remove);
 
         next.restore(Mode.DISASTER, true);
 
-        assertThat(next.world().await(next.namespace().topics().find("t")).partitions()).hasSize(4);
+        assertThat(next.world().await(next.namespace().topics().find("t")).partitions())
+                .hasSize(4);
         assertThat(read(next, "t/3")).containsExactly(0L);
         assertThat(append(next, "t/2")).isEqualTo(GAP);
         assertThat(read(next, "name")).containsExactly(0L, 1L);
@@ -337,7 +354,9 @@ final class DisasterTest {
 
         assertThat(next.restore(Mode.MOVE, false).outcome()).isEqualTo(Outcome.FINISHED_EARLIER);
         assertThat(next.world().await(next.namespace().list(""))).containsExactly("s", "t", "t/1", "t/2");
-        assertThat(next.world().await(next.world().await(next.namespace().open("s")).cursors())).hasSize(1);
+        assertThat(next.world()
+                        .await(next.world().await(next.namespace().open("s")).cursors()))
+                .hasSize(1);
         assertThat(append(next, "s")).isEqualTo(2);
     }
 
@@ -347,13 +366,17 @@ final class DisasterTest {
         tool.run();
         NewCluster next = new NewCluster(cluster);
         SimCluster.Client other = next.world()
-                .await(next.cluster().connect(next.cluster().newNode("other"), next.cluster().namespaceConfig().withNamespace("other")));
+                .await(next.cluster()
+                        .connect(
+                                next.cluster().newNode("other"),
+                                next.cluster().namespaceConfig().withNamespace("other")));
         next.world().await(other.namespace().create("s", StreamConfig.DEFAULT));
         for (int i = 0; i < 8; i++) {
             append(next.world(), other.namespace(), "s");
         }
         Set<Long> existing = next.cluster().ledgers().keySet();
-        assertThat(tool.metadata(stream.id()).segments()).allMatch(segment -> existing.contains(segment.ledger().value()));
+        assertThat(tool.metadata(stream.id()).segments())
+                .allMatch(segment -> existing.contains(segment.ledger().value()));
 
         next.restore(Mode.DISASTER, false);
         append(next, "s");
@@ -372,11 +395,16 @@ final class DisasterTest {
         tool.run();
         NewCluster next = new NewCluster(cluster);
         String model = copy(stream, 0);
-        ArchiveIndex index = ArchiveFormat.decode("index", store.read(model + ArchiveFormat.INDEX), ArchiveIndex.parser());
+        ArchiveIndex index =
+                ArchiveFormat.decode("index", store.read(model + ArchiveFormat.INDEX), ArchiveIndex.parser());
         int count = 4_100;
         for (int i = 1; i < count; i++) {
             ArchiveIndex.Builder forged = index.toBuilder().setCopy("%032x".formatted(i));
-            forged.getSegmentBuilder().setSeq(i + 1).setLedgerId(100 + i).setStartOffset(i).setEndOffset(i + 1);
+            forged.getSegmentBuilder()
+                    .setSeq(i + 1)
+                    .setLedgerId(100 + i)
+                    .setStartOffset(i)
+                    .setEndOffset(i + 1);
             String prefix = ArchiveFormat.copyPrefix(stream.id(), forged.getCopy());
             next.store().write(prefix + "0", store.read(model + "0"));
             next.store().write(prefix + ArchiveFormat.INDEX, ArchiveFormat.encode(forged.build()));
@@ -384,7 +412,8 @@ final class DisasterTest {
 
         next.restore(Mode.DISASTER, false);
 
-        assertThat(next.world().await(next.namespace().describe("s")).segments()).hasSize(count + 1);
+        assertThat(next.world().await(next.namespace().describe("s")).segments())
+                .hasSize(count + 1);
         assertThat(append(next, "s")).isEqualTo(count + GAP);
     }
 
@@ -409,7 +438,10 @@ final class DisasterTest {
         assertThat(next.world().await(next.namespace().list(""))).containsExactly("local", "newer", "s");
         assertThat(read(next, "s")).containsExactly(0L, 1L);
         assertThat(append(next, "local")).isEqualTo(1 + GAP);
-        assertThat(next.world().await(next.world().await(next.namespace().open("local")).cursors()))
+        assertThat(next.world()
+                        .await(next.world()
+                                .await(next.namespace().open("local"))
+                                .cursors()))
                 .singleElement()
                 .returns(0L, cursor -> cursor.offset());
         assertThat(next.resumeCollection()).isNull();
@@ -423,7 +455,8 @@ final class DisasterTest {
         List<String> changed = new ArrayList<>();
         next.store().onChange(changed::add);
 
-        ArchiveRestoreReport preview = next.restore(new ArchiveRestoreOptions(SimArchive.URI, Mode.DISASTER, true, false, null));
+        ArchiveRestoreReport preview =
+                next.restore(new ArchiveRestoreOptions(SimArchive.URI, Mode.DISASTER, true, false, null));
         assertThat(preview.streams()).hasSize(1);
         assertThat(next.world().await(next.namespace().list(""))).isEmpty();
         next.world().await(next.namespace().create("own", StreamConfig.DEFAULT));
@@ -459,7 +492,8 @@ final class DisasterTest {
     private static long append(SimWorld world, Namespace namespace, String name) {
         StreamWriter writer = world.await(namespace.openWriter(name));
         long tail = world.await(namespace.describe(name)).tail();
-        long offset = world.await(writer.append(LogRecord.of(Long.toString(tail)))).firstOffset();
+        long offset =
+                world.await(writer.append(LogRecord.of(Long.toString(tail)))).firstOffset();
         world.await(writer.close());
         return offset;
     }
@@ -468,13 +502,16 @@ final class DisasterTest {
         List<Long> offsets = new ArrayList<>();
         long tail = target.world().await(target.namespace().describe(name)).tail();
         try (StreamReader reader = target.world()
-                .await(target.namespace().openReader(name, StartPosition.head(), ReaderOptions.skipping(Gap.Reason.REMOVED, Gap.Reason.LOST)))) {
+                .await(target.namespace()
+                        .openReader(name, StartPosition.head(), ReaderOptions.skipping(Gap.Reason.REMOVED)))) {
             while (reader.offset() < tail) {
                 long before = reader.offset();
-                target.world().await(reader.next(100, 1 << 20, Duration.ofMinutes(1))).forEach(record -> {
-                    assertThat(record.text()).isEqualTo(Long.toString(record.offset()));
-                    offsets.add(record.offset());
-                });
+                target.world()
+                        .await(reader.next(100, 1 << 20, Duration.ofMinutes(1)))
+                        .forEach(record -> {
+                            assertThat(record.text()).isEqualTo(Long.toString(record.offset()));
+                            offsets.add(record.offset());
+                        });
                 assertThat(reader.offset()).isGreaterThan(before);
             }
         }

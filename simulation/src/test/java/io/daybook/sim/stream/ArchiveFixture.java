@@ -70,7 +70,11 @@ abstract class ArchiveFixture {
 
     /** Creates the stream in an upgraded namespace, in which the newest closed segment stays on the bookies. */
     void createWithoutFullEviction(StreamConfig config) {
-        create(config, StreamFeature.supported().stream().filter(feature -> feature != StreamFeature.FULL_EVICTION.stored()).toList());
+        create(
+                config,
+                StreamFeature.supported().stream()
+                        .filter(feature -> feature != StreamFeature.FULL_EVICTION.stored())
+                        .toList());
     }
 
     private void create(StreamConfig config, List<Feature> features) {

@@ -3,17 +3,24 @@ package io.daybook.sim.stream;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.daybook.base.config.DataSize;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.seam.ObjectStoreException;
 import io.daybook.ledger.metadata.ConditionalWrites;
 import io.daybook.namespace.archive.ArchiveSetup;
+import io.daybook.namespace.archive.LocationLog;
 import io.daybook.namespace.metadata.NamespaceFeatures;
+import io.daybook.namespace.summary.GroupSource;
 import io.daybook.sim.SimNode;
 import io.daybook.sim.SimObjectStore;
 import io.daybook.sim.SimObjectStore.Operation;
 import io.daybook.sim.SimWorld;
 import io.daybook.stream.ArchivePolicy;
+import io.daybook.stream.LogRecord;
+import io.daybook.stream.LogStream;
+import io.daybook.stream.ReadRecord;
 import io.daybook.stream.StartPosition;
+import io.daybook.stream.StreamReader;
 import io.daybook.stream.archive.ArchiveConfig;
 import io.daybook.stream.archive.ArchiveFormat;
 import io.daybook.stream.metadata.ArchiveMutations;
@@ -23,19 +30,9 @@ import io.daybook.stream.metadata.StreamMetadata;
 import io.daybook.stream.metadata.UpkeepMutations;
 import io.daybook.stream.metadata.proto.ArchiveGeneration;
 import io.daybook.stream.metadata.proto.ArchiveLocation;
+import io.daybook.stream.metadata.proto.ArchiveStreamInfo;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
-import java.util.ArrayList;
-import java.util.List;
-import io.daybook.base.config.DataSize;
-import io.daybook.namespace.archive.LocationLog;
-import io.daybook.namespace.summary.GroupSource;
-import io.daybook.stream.LogRecord;
-import io.daybook.stream.LogStream;
-import io.daybook.stream.ReadRecord;
-import io.daybook.stream.StartPosition;
-import io.daybook.stream.StreamReader;
-import io.daybook.stream.metadata.proto.ArchiveStreamInfo;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedSet;
@@ -134,7 +131,8 @@ class ArchiveSetupTest extends ArchiveFixture {
         store.keys(ArchiveFormat.GENERATIONS).forEach(store::remove);
         String key = ArchiveFormat.infoKey(stream.id());
         ArchiveStreamInfo info = ArchiveFormat.decode(key, store.read(key), ArchiveStreamInfo.parser());
-        store.write(key, ArchiveFormat.encode(info.toBuilder().setGeneration("2-ab").build()));
+        store.write(
+                key, ArchiveFormat.encode(info.toBuilder().setGeneration("2-ab").build()));
         assertThatThrownBy(() -> change(LOCATION, ArchiveSetup.Mode.KEEP)).hasMessageContaining("is in use");
         assertThat(store.keys(ArchiveFormat.GENERATIONS)).isEmpty();
     }
@@ -146,20 +144,26 @@ class ArchiveSetupTest extends ArchiveFixture {
                 operator.metaStore(), world.layout(), world.config.archive(), operator.entropy(), loop, warnings::add);
         world.ledgers.failCreates(Integer.MAX_VALUE);
 
-        world.await(warning.plan(LOCATION, ArchiveSetup.Mode.KEEP).thenCompose(change -> warning.apply(change, namespace)));
+        world.await(
+                warning.plan(LOCATION, ArchiveSetup.Mode.KEEP).thenCompose(change -> warning.apply(change, namespace)));
 
         assertThat(warnings).contains(LocationLog.UNLOGGED);
         world.janitor().archiveNamespace(GroupSource.NONE, namespace);
         run(3);
-        assertThat(world.await(features.currentPolicy()).getUnloggedLocationsList()).containsExactly(location());
+        assertThat(world.await(features.currentPolicy()).getUnloggedLocationsList())
+                .containsExactly(location());
 
         world.ledgers.failCreates(0);
         run(3);
-        assertThat(world.await(features.currentPolicy()).getUnloggedLocationsList()).isEmpty();
+        assertThat(world.await(features.currentPolicy()).getUnloggedLocationsList())
+                .isEmpty();
         LogStream log = world.await(namespace.systemStreams().list()).getFirst();
         try (StreamReader reader = world.await(log.openReader(StartPosition.last(1)))) {
-            List<LogRecord> last = world.await(reader.next(1, 1 << 20, ROUND)).records().stream().map(ReadRecord::content).toList();
-            assertThat(LocationLog.candidates(ArchiveLocation.getDefaultInstance(), last)).containsExactly(location());
+            List<LogRecord> last = world.await(reader.next(1, 1 << 20, ROUND)).records().stream()
+                    .map(ReadRecord::content)
+                    .toList();
+            assertThat(LocationLog.candidates(ArchiveLocation.getDefaultInstance(), last))
+                    .containsExactly(location());
         }
     }
 

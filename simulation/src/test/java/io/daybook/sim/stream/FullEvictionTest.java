@@ -40,7 +40,8 @@ final class FullEvictionTest extends ArchiveFixture {
         store.unavailable(true);
 
         StreamWriter writer = world.await(namespace.openWriter("s"));
-        CompletableFuture<AppendResult> older = writer.append(LogRecord.of("x").withTxid(19).withEventTime(1));
+        CompletableFuture<AppendResult> older =
+                writer.append(LogRecord.of("x").withTxid(19).withEventTime(1));
         run(1);
 
         assertThat(older).isCompletedExceptionally();
