@@ -223,13 +223,7 @@ final class S3Bucket implements AutoCloseable {
         } catch (IOException unusable) {
             throw new IOException("client.archive.credentials-file is unusable: " + FileReason.of(unusable), unusable);
         }
-        try {
-            refreshTrust(file.caBundle());
-        } catch (IOException unusable) {
-            throw new IOException(
-                    "the ca_bundle of %s is unusable: %s".formatted(credentialsFile, FileReason.of(unusable)),
-                    unusable);
-        }
+        refreshTrust(file.caBundle());
         return file.keys();
     }
 

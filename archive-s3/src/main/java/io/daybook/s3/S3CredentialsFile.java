@@ -39,8 +39,8 @@ record S3CredentialsFile(AwsCredentials keys, @Nullable Path caBundle) {
         AwsCredentials keys = profile.getOrDefault("aws_session_token", "").isEmpty()
                 ? AwsBasicCredentials.create(id, secret)
                 : AwsSessionCredentials.create(id, secret, value(file, profile, "aws_session_token"));
-        return new S3CredentialsFile(
-                keys, profile.containsKey("ca_bundle") ? file.resolveSibling(value(file, profile, "ca_bundle")) : null);
+        String bundle = profile.getOrDefault("ca_bundle", "");
+        return new S3CredentialsFile(keys, bundle.isEmpty() ? null : file.resolveSibling(bundle));
     }
 
     private static Map<String, Map<String, String>> profiles(Path file) throws IOException {

@@ -8,7 +8,6 @@ import java.nio.file.FileSystemException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
-import java.nio.file.attribute.FileTime;
 import java.security.GeneralSecurityException;
 import java.security.KeyStore;
 import java.security.cert.Certificate;
@@ -19,6 +18,7 @@ import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
 import java.util.Objects;
+import java.util.stream.Stream;
 import javax.net.ssl.SSLEngine;
 import javax.net.ssl.TrustManagerFactory;
 import javax.net.ssl.X509ExtendedTrustManager;
@@ -40,7 +40,6 @@ final class S3Trust extends X509ExtendedTrustManager {
     private final @Nullable Path environmentBundle;
     // Guarded by this.
     private List<FileVersion> loaded = List.of();
-    private boolean environmentBundleFailed;
     private volatile @Nullable X509ExtendedTrustManager current;
 
     S3Trust(@Nullable Path environmentBundle) {
@@ -48,24 +47,24 @@ final class S3Trust extends X509ExtendedTrustManager {
     }
 
     /**
-     * Reads the bundles if they have changed.
-     *
-     * @throws IOException if {@code bundle} is unusable
+     * Reads the bundles if they have changed. An unusable one is only worth a warning, because the variable and the
+     * credentials file may be shared with other programs and hosts.
      */
     synchronized void refresh(@Nullable Path bundle) throws IOException {
-        List<FileVersion> versions = new ArrayList<>();
-        if (environmentBundle != null && Files.isReadable(environmentBundle)) {
-            versions.add(FileVersion.of(environmentBundle));
-        }
-        if (bundle != null) {
-            versions.add(FileVersion.of(bundle));
-        }
+        List<FileVersion> versions = Stream.of(environmentBundle, bundle)
+                .filter(Objects::nonNull)
+                .map(FileVersion::of)
+                .toList();
         if (current != null && versions.equals(loaded)) {
             return;
         }
-        List<Certificate> authorities = new ArrayList<>(environmentAuthorities());
-        if (bundle != null) {
-            authorities.addAll(read(bundle));
+        List<Certificate> authorities = new ArrayList<>();
+        for (FileVersion version : versions) {
+            try {
+                authorities.addAll(read(version.file()));
+            } catch (IOException unusable) {
+                LOG.warn("the archive does not use a bundle of CA certificates: {}", FileReason.of(unusable));
+            }
         }
         try {
             current = withDefaults(authorities);
@@ -73,22 +72,6 @@ final class S3Trust extends X509ExtendedTrustManager {
             throw new IllegalStateException("the trust store of the JVM is unusable", unusable);
         }
         loaded = versions;
-    }
-
-    /** Processes inherit the variable, also where its file is missing, so that is only worth a warning. */
-    private Collection<? extends Certificate> environmentAuthorities() {
-        try {
-            Collection<? extends Certificate> authorities =
-                    environmentBundle == null ? List.of() : read(environmentBundle);
-            environmentBundleFailed = false;
-            return authorities;
-        } catch (IOException unusable) {
-            if (!environmentBundleFailed) {
-                LOG.warn("the archive does not use AWS_CA_BUNDLE: {}", FileReason.of(unusable));
-            }
-            environmentBundleFailed = true;
-            return List.of();
-        }
     }
 
     private static Collection<? extends Certificate> read(Path bundle) throws IOException {
@@ -167,11 +150,22 @@ final class S3Trust extends X509ExtendedTrustManager {
         return current().getAcceptedIssuers();
     }
 
-    private record FileVersion(Path file, String key, FileTime modified, long bytes) {
-        static FileVersion of(Path file) throws IOException {
-            BasicFileAttributes attributes = Files.readAttributes(file, BasicFileAttributes.class);
-            return new FileVersion(
-                    file, String.valueOf(attributes.fileKey()), attributes.lastModifiedTime(), attributes.size());
+    /** @param state changes with the file's content, or says why that cannot be read */
+    private record FileVersion(Path file, String state) {
+        static FileVersion of(Path file) {
+            try {
+                BasicFileAttributes attributes = Files.readAttributes(file, BasicFileAttributes.class);
+                return new FileVersion(
+                        file,
+                        "%s %s %d %b"
+                                .formatted(
+                                        attributes.fileKey(),
+                                        attributes.lastModifiedTime(),
+                                        attributes.size(),
+                                        Files.isReadable(file)));
+            } catch (IOException unusable) {
+                return new FileVersion(file, FileReason.of(unusable));
+            }
         }
     }
 }

@@ -8,6 +8,8 @@ import java.util.Objects;
 import java.util.Properties;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Finds the routes to a store in the environment variables and system properties of a process.
@@ -17,6 +19,8 @@ import org.jspecify.annotations.Nullable;
  * {@code HTTPS_PROXY} that is meant for other programs. The SDK's route is therefore the second one, if it differs.
  */
 final class WebProxySettings {
+    private static final Logger LOG = LoggerFactory.getLogger(WebProxySettings.class);
+
     private final Map<String, String> environment;
     private final Properties properties;
 
@@ -32,13 +36,17 @@ final class WebProxySettings {
         }
         S3Route preferred = conventionalRoute(url.getScheme());
         S3Route fallback = sdkRoute();
+        if (preferred.proxy() == null && fallback.proxy() != null) {
+            // An unusable setting must not send requests around a proxy that works.
+            LOG.warn("connecting to {} {} instead of {}", url, fallback, preferred);
+            return List.of(fallback);
+        }
         return Objects.equals(preferred.proxy(), fallback.proxy()) ? List.of(preferred) : List.of(preferred, fallback);
     }
 
-    /** {@code NO_PROXY} does not apply to a proxy that the system properties name. */
+    /** {@code NO_PROXY} does not apply if {@code http.proxyHost} is set, as in the SDK. */
     NoProxyList exclusions() {
-        boolean fromProperties = !property("http.proxyHost").isEmpty()
-                || !property("https.proxyHost").isEmpty();
+        boolean fromProperties = !property("http.proxyHost").isEmpty();
         return NoProxyList.parse(property("http.nonProxyHosts") + "," + (fromProperties ? "" : variable("no_proxy")));
     }
 

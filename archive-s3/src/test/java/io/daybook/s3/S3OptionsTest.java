@@ -146,9 +146,9 @@ final class S3OptionsTest {
         String other = StubServer.newAuthority("other").getCertificatePEM();
         ObjectStore store = open("");
         Files.delete(bundle);
-        assertPutFails(store, "ca_bundle", "ca.pem: there is no such file");
+        assertPutFails(store, "is not trusted", "ca_bundle");
         Files.writeString(bundle, "not a certificate");
-        assertPutFails(store, "ca.pem: it must contain CA certificates");
+        assertPutFails(store, "is not trusted");
         Files.writeString(bundle, other);
         assertPutFails(store, "is not trusted");
 
@@ -159,6 +159,13 @@ final class S3OptionsTest {
     @Test
     void aMissingBundleOfTheEnvironmentDoesNotFailRequests() {
         environment.put("AWS_CA_BUNDLE", bundle + ".missing");
+        put(open(""));
+    }
+
+    @Test
+    void aMissingBundleOfTheCredentialsFileDoesNotFailRequests() throws IOException {
+        environment.put("AWS_CA_BUNDLE", bundle.toString());
+        Files.writeString(credentials, KEYS + "ca_bundle = missing.pem");
         put(open(""));
     }
 

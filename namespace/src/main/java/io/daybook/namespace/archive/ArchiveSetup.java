@@ -449,24 +449,28 @@ public final class ArchiveSetup {
 
     private Promise<Void> prepare(Change change) {
         ArchiveLocation next = change.next();
-        if (change.generationLost()
-                || !next.getGeneration().equals(change.current().getGeneration())) {
-            return claim(next);
+        boolean sameGeneration = next.getGeneration().equals(change.current().getGeneration());
+        if (change.generationLost() || !sameGeneration) {
+            return claim(next, sameGeneration || ArchiveFormat.generationNumber(next.getGeneration()) > 1);
         }
-        return change.writable() ? probe(next) : loop.completed(null);
+        return change.writable() ? probe(next, true) : loop.completed(null);
     }
 
     /**
-     * Tests the store, and writes the generation of {@code location}, which stops the clusters of earlier ones from
-     * changing the archive. Fails with Invalid if there is another generation with the same or a higher number.
+     * Tests the store of an existing archive, and writes the generation of {@code location}, which stops the clusters
+     * of earlier ones from changing it. Fails with Invalid if another generation has the same or a higher number.
      */
     public Promise<Void> claim(ArchiveLocation location) {
-        return Async.on(loop, () -> probe(location))
+        return claim(location, true);
+    }
+
+    private Promise<Void> claim(ArchiveLocation location, boolean inUse) {
+        return Async.on(loop, () -> probe(location, inUse))
                 .thenCompose(done -> with(location, archive -> writeGeneration(archive, location)));
     }
 
-    private Promise<Void> probe(ArchiveLocation location) {
-        return StoreProbe.run(location.getUri(), config, entropy, loop)
+    private Promise<Void> probe(ArchiveLocation location, boolean inUse) {
+        return StoreProbe.run(location.getUri(), inUse, config, entropy, loop)
                 .thenAccept(warnings -> warnings.forEach(onWarning));
     }
 

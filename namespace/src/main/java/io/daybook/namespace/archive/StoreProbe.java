@@ -8,9 +8,11 @@ import io.daybook.base.seam.ObjectStoreException;
 import io.daybook.stream.archive.ArchiveConfig;
 import io.daybook.stream.archive.ArchiveFormat;
 import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
+import java.util.stream.Stream;
 
 /** Tests that a store accepts the four requests that an archive needs, and responds correctly. */
 final class StoreProbe {
@@ -28,12 +30,16 @@ final class StoreProbe {
     /**
      * Completes on {@code loop} with warnings about the store's configuration, or fails with
      * {@link ObjectStoreException}.
+     *
+     * @param inUse whether the store already has the archive. Its copies may all be small, so the failure of a large
+     *     put is only a warning, and prevents no recovery.
      */
-    static Promise<List<String>> run(String uri, ArchiveConfig config, Entropy entropy, Loop loop) {
+    static Promise<List<String>> run(String uri, boolean inUse, ArchiveConfig config, Entropy entropy, Loop loop) {
         String prefix = PREFIX + ArchiveFormat.newId(entropy) + "/";
         String key = prefix + "object";
         byte[] content = key.getBytes(StandardCharsets.US_ASCII);
         ObjectStore store = config.stores().open(uri, config.credentials());
+        List<String> warnings = new ArrayList<>();
         return store.put(key, List.of(content), loop)
                 .thenCompose(done -> store.get(key, RANGE_START, RANGE_BYTES, loop))
                 .thenAccept(range -> require(
@@ -46,8 +52,15 @@ final class StoreProbe {
                                 .anyMatch(item -> item.key().equals(key) && item.bytes() == content.length),
                         uri,
                         "does not list a new object"))
-                .thenCompose(
-                        done -> store.mayLimitPuts() ? putLarge(store, uri, key, loop) : loop.<Void>completed(null))
+                .thenCompose(done -> store.mayLimitPuts()
+                        ? putLarge(store, uri, key, loop).recover(ObjectStoreException.class, failure -> {
+                            if (!inUse) {
+                                throw failure;
+                            }
+                            warnings.add(failure.getMessage());
+                            return null;
+                        })
+                        : loop.<Void>completed(null))
                 .thenCompose(done -> store.delete(key, loop))
                 .thenCompose(done -> store.get(key, 0, 1, loop)
                         .thenApply(present -> false)
@@ -58,8 +71,9 @@ final class StoreProbe {
                             return true;
                         }))
                 .thenAccept(absent -> require(absent, uri, "still returns a deleted object"))
-                .thenApply(done -> store.warnings())
-                .whenComplete((warnings, failure) -> store.close());
+                .thenApply(done -> Stream.concat(warnings.stream(), store.warnings().stream())
+                        .toList())
+                .whenComplete((result, failure) -> store.close());
     }
 
     /** The object repeats one part, so that it needs little memory. */

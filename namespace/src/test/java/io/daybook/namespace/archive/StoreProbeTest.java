@@ -42,12 +42,22 @@ final class StoreProbeTest {
         assertThat(probe(false, 100)).containsExactly("versioning");
     }
 
+    @Test
+    void onlyWarnsAboutTheGatewayOfAnArchiveThatIsInUse() {
+        assertThat(probe(true, 31 << 20, true)).hasSize(2).first().asString().contains("not one of 32 MiB");
+        assertThat(root).isEmptyDirectory();
+    }
+
     private List<String> probe(boolean mayLimitPuts, long bytesMax) {
+        return probe(mayLimitPuts, bytesMax, false);
+    }
+
+    private List<String> probe(boolean mayLimitPuts, long bytesMax, boolean inUse) {
         ArchiveConfig config = ArchiveConfig.DEFAULT.withStores((location, credentials) ->
                 new Gateway(ObjectStores.INSTALLED.open(location, null), mayLimitPuts, bytesMax));
         try (ThreadLoop loop = ThreadLoop.start("probe", SystemClock.INSTANCE)) {
             return Awaiting.real(
-                    Async.on(loop, () -> StoreProbe.run(root.toString(), config, new SecureEntropy(), loop)));
+                    Async.on(loop, () -> StoreProbe.run(root.toString(), inUse, config, new SecureEntropy(), loop)));
         }
     }
 
