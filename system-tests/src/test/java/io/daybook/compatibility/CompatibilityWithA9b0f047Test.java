@@ -102,7 +102,7 @@ final class CompatibilityWithA9b0f047Test {
                 assertThat(consume(proxy)).isEqualTo(ORDERS);
             }
             try (LogWriter writer = client.openWriter("orders")) {
-                assertThat(writer.append("new").firstOffset()).isEqualTo(ORDERS.size() + (1L << 32));
+                assertThat(writer.append("new").firstOffset()).isEqualTo(ORDERS.size() + (1L << 40));
             }
         }
     }

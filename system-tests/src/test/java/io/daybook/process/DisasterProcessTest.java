@@ -107,7 +107,7 @@ final class DisasterProcessTest {
         startCluster("second");
         System.out.println(daybook("archive", "restore", location, "--yes").text());
         daybook("cluster", "resume-gc", "--yes");
-        long archivedEnd = endOffset() - (1L << 32);
+        long archivedEnd = endOffset() - (1L << 40);
         assertThat(archivedEnd).isGreaterThanOrEqualTo(reported);
         long afterGap = append("after the disaster");
         assertThat(afterGap).isGreaterThan(acknowledged.lastKey());

@@ -25,6 +25,7 @@ import io.daybook.stream.archive.Archive;
 import io.daybook.stream.archive.ArchiveConfig;
 import io.daybook.stream.archive.ArchiveFormat;
 import io.daybook.stream.metadata.StreamFeature;
+import io.daybook.stream.metadata.UpkeepMutations;
 import io.daybook.stream.metadata.proto.ArchiveGeneration;
 import io.daybook.stream.metadata.proto.ArchiveGroupOffset;
 import io.daybook.stream.metadata.proto.ArchiveLocation;
@@ -55,6 +56,12 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread safety: {@link #run} may be called from any thread. An instance runs once.
  */
 public final class ArchiveRestore {
+    /**
+     * The offsets that a stream skips after a disaster. The old cluster may have skipped offsets itself since it wrote
+     * the stream's {@code info}, for a lost segment or in the restore of a backup. This covers 255 such skips.
+     */
+    public static final long SKIPPED_OFFSETS = 256 * UpkeepMutations.LOST_OFFSETS;
+
     private static final int PARALLELISM = 64;
 
     /** Stores the offsets of Kafka groups, whose stored form is Kafka's. */

@@ -112,6 +112,8 @@ final class ArchiveRestorePlan {
             return;
         }
         problems.addAll(chain.problems());
+        checkGeneration(chain);
+        checkCopiesOfBackup(chain);
         warnings.addAll(chain.warnings());
         expectsNamespace |= chain.info().hasCopiedOffset();
         if (!chain.info().getFinalMark().equals(namespace.getFinalMark())) {
@@ -121,13 +123,34 @@ final class ArchiveRestorePlan {
         streams.put(id, StreamConversion.ofArchived(chain, usedEnd, restore, nowMillis));
     }
 
+    private void checkGeneration(ArchivedChain chain) {
+        String source = restore.getSourceGeneration();
+        long number = ArchiveCatalog.generationOf(chain.info());
+        if (!source.isEmpty() && number > ArchiveFormat.generationNumber(source)) {
+            problems.add(
+                    "the archive lacks the object of generation %d below %s, although that generation has written other objects"
+                            .formatted(number, ArchiveFormat.GENERATIONS));
+        }
+    }
+
+    private void checkCopiesOfBackup(ArchivedChain chain) {
+        long copied = backup == null
+                ? 0
+                : backup.copiedOffsets().getOrDefault(chain.stream().id(), 0L);
+        long end = chain.stream().endOfEnded();
+        if (copied > Math.max(end, chain.copiedOffset())) {
+            problems.add("stream %s: the archive lacks copies that the backup lists, with offsets %d to %d"
+                    .formatted(chain.stream().name(), end, copied - 1));
+        }
+    }
+
     private void checkListedStreams() {
         namespace.getStreamIdsList().stream()
                 .map(StreamId::new)
                 .filter(id -> !streams.containsKey(id) && !deleted.contains(id))
                 .forEach(this::reportMissing);
         if (namespace.getWrittenMs() == 0) {
-            (expectsNamespace && backup == null ? problems : warnings)
+            (expectsNamespace ? problems : warnings)
                     .add(
                             "the object '%s' is missing or damaged, so the archive has no defaults, access rules, revocations or Kafka groups"
                                     .formatted(ArchiveFormat.NAMESPACE));
@@ -145,6 +168,7 @@ final class ArchiveRestorePlan {
             return;
         }
         boolean backupIsNewer = backup.startedMillis() > namespace.getWrittenMs();
+        Set<Long> listed = new HashSet<>(namespace.getStreamIdsList());
         int unarchived = 0;
         for (Map.Entry<StreamId, StreamRecord> each : backup.streams().entrySet()) {
             StreamId id = each.getKey();
@@ -155,7 +179,7 @@ final class ArchiveRestorePlan {
                 continue;
             }
             if (each.getValue().getArchive().getInfoMs() != 0) {
-                if (!backupIsNewer && !namespace.getStreamIdsList().contains(id.value())) {
+                if (!backupIsNewer && !listed.contains(id.value())) {
                     // The stream was deleted after the backup.
                     deleted.add(id);
                     continue;

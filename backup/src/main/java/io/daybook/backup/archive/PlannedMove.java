@@ -145,7 +145,12 @@ public final class PlannedMove {
                 .thenCompose(policy -> policy.getMove().getPhase() == Phase.CANCELLING
                         ? forEachStream(stream -> change(stream.id(), AppendBlocks.unblock()))
                         : loop.failed(concurrentMove()))
-                .thenCompose(done -> features.changePolicy(NamespacePolicy.Builder::clearMove))
+                .thenCompose(done -> features.changePolicy(policy -> {
+                    if (policy.hasMove() && policy.getMove().getPhase() != Phase.CANCELLING) {
+                        throw concurrentMove();
+                    }
+                    policy.clearMove();
+                }))
                 .thenRun(() -> {});
     }
 

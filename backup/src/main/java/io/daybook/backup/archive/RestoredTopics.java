@@ -10,6 +10,7 @@ import io.daybook.stream.metadata.proto.TopicSettings;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
@@ -37,8 +38,9 @@ final class RestoredTopics {
     /** Returns the partitions of each topic, in order. If two topics claim a name, the newer one keeps it. */
     List<List<RestoredStream>> join(Collection<RestoredStream> streams) {
         Map<StreamId, SortedMap<Integer, RestoredStream>> byTopic = new TreeMap<>();
-        streams.forEach(stream -> byTopic.computeIfAbsent(stream.topicId(), id -> new TreeMap<>())
-                .put(stream.topic().getPartition(), stream));
+        placeUndescribed(streams)
+                .forEach(stream -> byTopic.computeIfAbsent(stream.topicId(), id -> new TreeMap<>())
+                        .put(stream.topic().getPartition(), stream));
         Comparator<RestoredStream> byAge =
                 Comparator.comparingLong(RestoredStream::createdMillis).thenComparing(RestoredStream::id);
         List<SortedMap<Integer, RestoredStream>> newestFirst = byTopic.values().stream()
@@ -60,6 +62,30 @@ final class RestoredTopics {
             }
         }
         return topics;
+    }
+
+    /** A partition that has lost its {@code info} knows no topic, but partition 0 lists its id. */
+    private static List<RestoredStream> placeUndescribed(Collection<RestoredStream> streams) {
+        Map<Long, TopicSettings> places = new HashMap<>();
+        for (RestoredStream first : streams) {
+            List<Long> ids = first.topic().getPartitionIdsList();
+            for (int i = 0; i < ids.size(); i++) {
+                places.put(
+                        ids.get(i),
+                        TopicSettings.newBuilder()
+                                .setPartition(i + 1)
+                                .setFirstStreamId(first.id().value())
+                                .build());
+            }
+        }
+        return streams.stream()
+                .map(stream -> {
+                    TopicSettings place = places.get(stream.id().value());
+                    return place == null || stream.topic().getPartition() != 0
+                            ? stream
+                            : stream.named(stream.name(), place);
+                })
+                .toList();
     }
 
     private RestoredStream displaced(RestoredStream stream) {

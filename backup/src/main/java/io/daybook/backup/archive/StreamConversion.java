@@ -12,7 +12,6 @@ import io.daybook.stream.metadata.SegmentInfo;
 import io.daybook.stream.metadata.StreamFeature;
 import io.daybook.stream.metadata.StreamMetadata;
 import io.daybook.stream.metadata.StreamMetadataFormat;
-import io.daybook.stream.metadata.UpkeepMutations;
 import io.daybook.stream.metadata.proto.AllowedWriters;
 import io.daybook.stream.metadata.proto.ArchiveRestoreRecord;
 import io.daybook.stream.metadata.proto.ArchiveRestoreRecord.Mode;
@@ -113,6 +112,9 @@ final class StreamConversion {
         for (SegmentInfo segment : segments) {
             if (segment.state() == SegmentInfo.State.LOST && !chain.isKnownLoss(segment)) {
                 addLoss(segment.seq(), segment.startOffset(), segment.endOffset());
+            } else if (segment.state() == SegmentInfo.State.LOST && restore.getMode() == Mode.MOVE) {
+                // The confirmation of a move accepts no loss.
+                add(segment);
             } else if (segment.state() == SegmentInfo.State.LOST
                     || (segment.copy() != null && incomplete.contains(segment.copy()))) {
                 add(segment.lost(segment.endOffset(), nowMillis).withLossAccepted());
@@ -212,7 +214,7 @@ final class StreamConversion {
             end = Math.max(end, stream.getSealedOffset());
             stream.setSealedOffset(end);
         } else if (restore.getMode() != Mode.MOVE) {
-            end += restores * UpkeepMutations.LOST_OFFSETS;
+            end += restores * ArchiveRestore.SKIPPED_OFFSETS;
         }
         if (end > archivedEnd) {
             addLoss(stream.getNextSeq(), archivedEnd, end);

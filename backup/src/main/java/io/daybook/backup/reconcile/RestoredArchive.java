@@ -11,6 +11,7 @@ import io.daybook.ledger.metadata.LedgerIdGenerator;
 import io.daybook.namespace.SystemStreams;
 import io.daybook.namespace.archive.ArchiveCatalog;
 import io.daybook.namespace.metadata.NamespaceLayout;
+import io.daybook.namespace.retention.NamespaceObject;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamId;
 import io.daybook.stream.archive.Archive;
@@ -71,8 +72,17 @@ final class RestoredArchive implements AutoCloseable {
                                 "the archive %s is read-only, because the cluster of the backup may still use it; if that cluster is gone, run 'daybook archive init %s --take-over'"
                                         .formatted(location.getUri(), ShellQuoting.quote(location.getUri())));
                     }
-                    archive = Archive.at(location, config, loop);
-                    return new ArchiveCatalog(archive).streams().thenAccept(streams::addAll);
+                    Archive opened = Archive.at(location, config, loop);
+                    archive = opened;
+                    // The restored streams may accept appends, although a planned move had blocked them.
+                    return new ArchiveCatalog(opened)
+                            .streams()
+                            .thenAccept(streams::addAll)
+                            .thenCompose(done -> reconciling
+                                            && !readOnly
+                                            && !context.options().dryRun()
+                                    ? NamespaceObject.removeFinalMark(opened)
+                                    : loop.<Void>completed(null));
                 })
                 .recoverWith(ObjectStoreException.class, this::fail);
     }

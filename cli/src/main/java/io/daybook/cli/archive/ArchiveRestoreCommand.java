@@ -21,7 +21,7 @@ import picocli.CommandLine.Parameters;
         name = "restore",
         description = {
             "Restores the streams, topics, cursors, Kafka groups, defaults and access rules of another cluster from its archive, into an empty namespace. It copies no records. This cluster then owns the archive.",
-            "The records that were not archived are lost. Each stream skips 2^32 offsets after its last archived record, so that no offset is used twice; --yes accepts that loss for readers.",
+            "The records that were not archived are lost. Each stream skips 2^40 offsets after its last archived record, so that no offset is used twice; --yes accepts that loss for readers.",
             "Prints each stream's last archived record. Repeat the command if it is interrupted. Exits with 7, and creates no stream, if objects are missing or damaged."
         },
         footer = {"", "Example: daybook archive restore 's3://history/daybook?region=eu-west-1' --dry-run"})

@@ -64,7 +64,8 @@ public final class RestoreFromArchive {
                     .run(options));
         }
         if (report.outcome() == Outcome.FINISHED_EARLIER) {
-            System.err.println("the restore from this archive has already finished; nothing to do");
+            System.err.println("the restore from this archive has already finished");
+            printNextSteps(report, options.mode());
             return ExitCode.OK;
         }
         output.print(new Table<>(
@@ -94,9 +95,7 @@ public final class RestoreFromArchive {
             checkBookies(connection, report);
         }
         if (!options.dryRun()) {
-            List<String> steps = nextSteps(report, options.mode());
-            System.err.println("next steps:");
-            steps.forEach(step -> System.err.println("- " + step));
+            printNextSteps(report, options.mode());
         }
         return ExitCode.OK;
     }
@@ -110,6 +109,11 @@ public final class RestoreFromArchive {
                         report.bookiesNeeded(), writable);
             }
         }
+    }
+
+    private static void printNextSteps(ArchiveRestoreReport report, Mode mode) {
+        System.err.println("next steps:");
+        nextSteps(report, mode).forEach(step -> System.err.println("- " + step));
     }
 
     private static List<String> nextSteps(ArchiveRestoreReport report, Mode mode) {
@@ -129,7 +133,11 @@ public final class RestoreFromArchive {
                     "Check the access rules and revoked tokens%s. A rule that was removed later, or a token that was revoked later, works again."
                             .formatted(
                                     report.settingsTime() == null ? "" : ", which are from " + report.settingsTime()));
+            steps.add(
+                    "Repeat recent changes of retention and compaction, because older settings could delete records.");
             steps.add(readers);
+            steps.add(
+                    "Check the offsets with 'daybook group describe NAME'. A group that first committed in a partition after the rules were archived has none there, and skips its records unless auto.offset.reset is earliest.");
             steps.add(
                     "Delete the local state of Kafka Streams applications, and of other programs that have processed lost records.");
             steps.add("Let applications raise their fencing tokens, because the latest ones may be lost.");

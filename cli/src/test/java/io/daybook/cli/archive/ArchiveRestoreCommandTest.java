@@ -31,7 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Timeout(value = 3, unit = TimeUnit.MINUTES)
 @Tag("cli")
 final class ArchiveRestoreCommandTest {
-    private static final long GAP = 1L << 32;
+    private static final long GAP = 1L << 40;
     private static final TopicPartition ORDERS = new TopicPartition("orders", 0);
     private static final OffsetAndMetadata COMMITTED = new OffsetAndMetadata(2, "note");
 

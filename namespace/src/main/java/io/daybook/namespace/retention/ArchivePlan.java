@@ -16,6 +16,7 @@ import io.daybook.stream.metadata.proto.CursorRecord;
 import io.daybook.stream.metadata.proto.GarbageCopy;
 import io.daybook.stream.metadata.proto.SegmentDescriptor;
 import io.daybook.stream.metadata.proto.StreamRecord;
+import io.daybook.stream.metadata.proto.StreamSettings;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Base64;
@@ -238,14 +239,25 @@ record ArchivePlan(
     }
 
     ArchiveMutations.InfoDigests digests() {
-        return new ArchiveMutations.InfoDigests(infoDigest(), cursorsDigest(), digest(progressPart()));
+        return new ArchiveMutations.InfoDigests(infoDigest(), cursorsDigest(), progressDigest());
     }
 
     /** A change of the progress is written immediately, unless the stream is deleted or archiving is off. */
     boolean isProgressDue() {
         return !isDeleted()
                 && (stream.config().archive().enabled() || state().hasRequestedOffset())
-                && state().getProgressDigest() != digest(progressPart());
+                && state().getProgressDigest() != progressDigest();
+    }
+
+    /** Includes the retention and the compaction, because a restore of outdated ones could delete records. */
+    private long progressDigest() {
+        StreamSettings settings = stream.stored().getConfig();
+        ArchiveStreamInfo.Builder urgent = progressPart().toBuilder();
+        urgent.getStreamBuilder().getConfigBuilder().setRetention(settings.getRetention());
+        if (settings.hasCompaction()) {
+            urgent.getStreamBuilder().getConfigBuilder().setCompaction(settings.getCompaction());
+        }
+        return digest(urgent.build());
     }
 
     long infoDigest() {
@@ -279,7 +291,7 @@ record ArchivePlan(
     private long infoMillis() {
         return isInfoCurrent()
                         && state().getCursorsDigest() == cursorsDigest()
-                        && (isDeleted() || state().getProgressDigest() == digest(progressPart()))
+                        && (isDeleted() || state().getProgressDigest() == progressDigest())
                 ? NEVER
                 : after(state().getInfoMs(), INFO_INTERVAL);
     }

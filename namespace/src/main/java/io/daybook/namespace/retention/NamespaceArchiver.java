@@ -12,6 +12,7 @@ import io.daybook.stream.metadata.proto.ArchiveNamespace;
 import io.daybook.stream.metadata.proto.Duty;
 import io.daybook.stream.metadata.proto.NamespacePolicy;
 import java.time.Duration;
+import java.util.Set;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
@@ -35,6 +36,9 @@ final class NamespaceArchiver {
 
     /** When the object, including its list of streams, was last written or found to be current. */
     private long currentMillis;
+
+    /** The deleted streams that the object has been found not to list. */
+    private Set<Long> unlisted = Set.of();
 
     private ArchiveLocation location = ArchiveLocation.getDefaultInstance();
 
@@ -125,14 +129,25 @@ final class NamespaceArchiver {
         if (before.getWrittenMs() == 0 || isOld(currentMillis)) {
             return loop.completed(true);
         }
-        return object.deletedStreams().thenCompose(deleted -> {
-            if (!deleted.isEmpty() && before.getStreamIdsList().stream().anyMatch(deleted::contains)) {
+        return object.deletedStreams().thenCompose(this::listsAny).thenCompose(listed -> {
+            if (listed) {
                 return loop.completed(true);
             }
             return isOld(before.getWrittenMs())
                     ? object.withSettings(before, policy).thenApply(next -> !next.equals(before))
                     : loop.completed(false);
         });
+    }
+
+    /** Reads the object again for a newly deleted stream, because {@code archive run} writes it too. */
+    private Promise<Boolean> listsAny(Set<Long> deleted) {
+        return unlisted.containsAll(deleted)
+                ? loop.completed(false)
+                : NamespaceObject.read(context.archive()).thenApply(current -> {
+                    boolean listed = current.getStreamIdsList().stream().anyMatch(deleted::contains);
+                    unlisted = listed ? Set.of() : deleted;
+                    return listed;
+                });
     }
 
     /** A stored time far in the future comes from a wrong clock, and delays nothing. */

@@ -68,6 +68,22 @@ public final class NamespaceObject {
                 });
     }
 
+    /** Removes the final mark of a planned move, unless another cluster has taken the archive over. */
+    public static Promise<Void> removeFinalMark(Archive archive) {
+        Promise<Void> unchanged = archive.loop().completed(null);
+        return read(archive)
+                .thenCompose(found -> found.getFinalMark().isEmpty()
+                        ? unchanged
+                        : archive.generations()
+                                .thenCompose(names -> ArchiveFormat.isSuperseded(archive.generation(), names)
+                                        ? unchanged
+                                        : archive.write(
+                                                ArchiveFormat.NAMESPACE,
+                                                found.toBuilder()
+                                                        .clearFinalMark()
+                                                        .build())));
+    }
+
     /**
      * Writes the object if its content has changed, and completes with what the archive then has.
      *

@@ -1,6 +1,7 @@
 package io.daybook.sim.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.daybook.backup.reconcile.Findings;
 import io.daybook.backup.reconcile.LedgerOutcome;
@@ -14,6 +15,7 @@ import io.daybook.namespace.archive.LocationLog;
 import io.daybook.namespace.metadata.NamespaceFeatures;
 import io.daybook.namespace.metadata.NamespaceLayout;
 import io.daybook.namespace.metadata.StreamNodes;
+import io.daybook.namespace.summary.GroupSource;
 import io.daybook.sim.SimMetadata;
 import io.daybook.sim.SimNode;
 import io.daybook.sim.SimObjectStore;
@@ -39,6 +41,7 @@ import io.daybook.stream.metadata.StreamMetadata;
 import io.daybook.stream.metadata.UpkeepMutations;
 import io.daybook.stream.metadata.proto.ArchiveIndex;
 import io.daybook.stream.metadata.proto.ArchiveLocation;
+import io.daybook.stream.metadata.proto.ArchiveRestoreRecord;
 import io.daybook.stream.metadata.proto.ArchiveStreamInfo;
 import io.daybook.stream.metadata.proto.GarbageCopy;
 import java.nio.charset.StandardCharsets;
@@ -610,6 +613,21 @@ class ArchiveRestoreTest {
                 .extracting(SegmentInfo::ledger)
                 .hasSize(3)
                 .isSorted();
+    }
+
+    @Test
+    void removesTheFinalMarkOfAMoveThatIsNewerThanTheBackup() {
+        init(ArchiveSetup.Mode.KEEP);
+        create("s", EVICTING, 1);
+        Runnable loss = backUp(false);
+        new MoveTool(cluster, GroupSource.NONE).runFinal();
+
+        loss.run();
+        release(PLAIN);
+        append("s", 1);
+
+        assertThatThrownBy(() -> new NewCluster(cluster).restore(ArchiveRestoreRecord.Mode.MOVE, false))
+                .hasMessageContaining("no final mark");
     }
 
     /** Restores onto other bookies and takes the archive over. The original cluster compacts the stream in between. */

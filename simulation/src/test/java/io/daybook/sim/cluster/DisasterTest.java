@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.daybook.backup.BackedUpNamespace;
+import io.daybook.backup.archive.ArchiveRestore;
 import io.daybook.backup.archive.ArchiveRestoreOptions;
 import io.daybook.backup.archive.ArchiveRestoreReport;
 import io.daybook.backup.archive.ArchiveRestoreReport.Outcome;
@@ -32,15 +33,16 @@ import io.daybook.stream.LogRecord;
 import io.daybook.stream.LogStream;
 import io.daybook.stream.ProducerSequence;
 import io.daybook.stream.ReaderOptions;
+import io.daybook.stream.Retention;
 import io.daybook.stream.StartPosition;
 import io.daybook.stream.StreamConfig;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamId;
+import io.daybook.stream.StreamInfo;
 import io.daybook.stream.StreamReader;
 import io.daybook.stream.StreamWriter;
 import io.daybook.stream.archive.ArchiveFormat;
 import io.daybook.stream.metadata.SegmentInfo;
-import io.daybook.stream.metadata.UpkeepMutations;
 import io.daybook.stream.metadata.proto.ArchiveGroupOffset;
 import io.daybook.stream.metadata.proto.ArchiveIndex;
 import io.daybook.stream.metadata.proto.ArchiveRestoreRecord.Mode;
@@ -57,7 +59,7 @@ import org.junit.jupiter.api.Test;
 
 /** Restores the archive of a lost cluster into a new one. Each record has its original offset as its text. */
 final class DisasterTest {
-    private static final long GAP = UpkeepMutations.LOST_OFFSETS;
+    private static final long GAP = ArchiveRestore.SKIPPED_OFFSETS;
     private static final StreamConfig ARCHIVED =
             StreamConfig.DEFAULT.withCodec(Codec.NONE).withArchive(ArchivePolicy.ON.withKeepLocal(Duration.ZERO));
 
@@ -144,6 +146,105 @@ final class DisasterTest {
         third.restore(Mode.DISASTER, false);
 
         assertThat(append(third, "s")).isEqualTo(used + GAP);
+    }
+
+    @Test
+    void skipsTheOffsetsAfterASkipThatTheArchiveHasNotSeen() {
+        create("s", 1);
+        tool.run();
+        NewCluster next = new NewCluster(cluster);
+        loseOpenSegment("s");
+        long used = append(world, old, "s");
+
+        next.restore(Mode.DISASTER, false);
+
+        assertThat(append(next, "s")).isGreaterThan(used);
+    }
+
+    @Test
+    void aMoveAcceptsNoLoss() {
+        create("s", 1);
+        loseOpenSegment("s");
+        append(world, old, "s");
+        tool.runFinal();
+        NewCluster next = new NewCluster(cluster);
+
+        next.restore(Mode.MOVE, false);
+
+        assertThat(next.world().await(next.namespace().describe("s")).segments())
+                .extracting(StreamInfo.Segment::state)
+                .containsExactly("CLOSED", "LOST", "CLOSED");
+    }
+
+    private void loseOpenSegment(String name) {
+        world.await(world.await(old.openWriter(name)).append(LogRecord.of("lost")));
+        StreamInfo.Segment open = world.await(old.describe(name)).segments().stream()
+                .filter(segment -> segment.state().equals("OPEN"))
+                .findFirst()
+                .orElseThrow();
+        world.await(old.forceClose(name, open.sequence()));
+    }
+
+    @Test
+    void archivesAChangedRetentionImmediately() {
+        LogStream stream = create("s", 1);
+        tool.run();
+        Retention longer = Retention.of(Duration.ofDays(30));
+        world.await(stream.configure(config -> config.withRetention(longer)));
+        world.runFor(Duration.ofMinutes(2));
+        NewCluster next = new NewCluster(cluster);
+
+        next.restore(Mode.DISASTER, false);
+
+        assertThat(next.world().await(next.namespace().describe("s")).config().retention())
+                .isEqualTo(longer);
+    }
+
+    @Test
+    void noticesThatTheNewestGenerationIsMissing() {
+        create("s", 1);
+        tool.run();
+        NewCluster second = new NewCluster(cluster);
+        second.restore(Mode.DISASTER, false);
+        second.resumeCollection();
+        new MoveTool(second.cluster(), GroupSource.NONE).run();
+        NewCluster third = new NewCluster(second.cluster());
+        third.store().remove(third.store().keys(ArchiveFormat.GENERATIONS).getLast());
+
+        assertThat(third.restore(Mode.DISASTER, false).problems())
+                .singleElement()
+                .asString()
+                .contains("generation 2");
+    }
+
+    @Test
+    void aBackupShowsThatTheNewestCopiesAreMissing() throws IOException {
+        create("s", 1);
+        tool.run();
+        NewCluster next = new NewCluster(cluster);
+        next.store().remove(ArchiveFormat.NAMESPACE);
+        append(world, old, "s");
+        tool.run();
+        byte[] file = new RestoreTool(cluster).backUp();
+
+        assertThat(next.restore(BackedUpNamespace.read(new ByteArrayInputStream(file), layout))
+                        .problems())
+                .anyMatch(problem -> problem.contains("that the backup lists, with offsets 1 to 1"))
+                .anyMatch(problem -> problem.contains("'namespace' is missing"));
+    }
+
+    @Test
+    void returnsAPartitionWithoutItsInfoToItsTopic() {
+        world.await(old.topics().create("t", 3, new TopicConfig(ARCHIVED, TopicConfig.Cleanup.DELETE)));
+        append(world, old, "t/1");
+        tool.run();
+        NewCluster next = new NewCluster(cluster);
+        next.store().remove(ArchiveFormat.infoKey(world.await(old.open("t/1")).id()));
+
+        next.restore(Mode.DISASTER, true);
+
+        assertThat(next.world().await(next.namespace().list(""))).containsExactly("t", "t/1", "t/2");
+        assertThat(read(next, "t/1")).containsExactly(0L);
     }
 
     @Test
@@ -276,10 +377,10 @@ final class DisasterTest {
     @Test
     void doesNotTakeAStreamThatWasJustDeletedForAMissingOne() {
         create("s", 1);
+        // The janitor has its own list of the streams, which the command then replaces.
+        world.runFor(Duration.ofMinutes(16));
         LogStream deleted = create("deleted", 1);
         tool.run();
-        // The janitor reads the list of streams.
-        world.runFor(Duration.ofMinutes(16));
         world.await(deleted.delete());
         world.runFor(Duration.ofMinutes(3));
         assertThat(store.keys(ArchiveFormat.streamPrefix(deleted.id()))).isEmpty();

@@ -62,12 +62,13 @@ public final class AppendBlocks {
                         .build()));
     }
 
-    /** Admits writers again. The archive must no longer have the stream's mark. */
+    /** Admits writers again, unless a new move has marked the block. The archive must no longer have the mark. */
     public static Mutation unblock() {
         return new MaintenanceMutation(
                 "unblock-appends",
                 Operation.MAINTAIN,
-                current -> !isMoving(current),
+                current -> !isMoving(current)
+                        || !current.stored().getAppendBlock().getFinalMark().isEmpty(),
                 current -> current.with(next ->
                         next.stored = withWriters(next.stored.toBuilder().clearAppendBlock())));
     }
