@@ -355,6 +355,10 @@ public final class RestoreCommand extends ConnectedCommand {
                     "streams whose names had passed to other streams: %d; they reject writers and readers until you rename or delete them; to keep a name, run 'daybook stream rename NAME NAME', and reset the topic's Kafka groups%n",
                     contested);
         }
+        if (!dryRun && findings.count(LedgerOutcome.LOST) > 0) {
+            System.err.println(
+                    "readers stop at a lost segment until you run 'daybook stream force-close NAME --accept-loss --yes'");
+        }
         if (held > 0) {
             System.err.println(
                     "held streams reject writers; start all bookies or put missing objects back, and run the command again, or add --accept-data-loss; if all bookies are lost, start a new cluster and use --bookies-lost; an unreadable archive has its own row above");
