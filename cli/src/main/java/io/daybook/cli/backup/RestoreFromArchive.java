@@ -105,7 +105,7 @@ public final class RestoreFromArchive {
             int writable = registry.follow(connection.loop()).join().writable().size();
             if (writable < report.bookiesNeeded()) {
                 System.err.printf(
-                        "warning: the replication of some streams needs %d bookies, but %d are writable; add bookies, or run 'daybook stream config NAME --replication E/W/A'%n",
+                        "warning: the replication of some streams needs %d bookies, but %d are writable; add bookies, or lower it with 'daybook stream config NAME'%n",
                         report.bookiesNeeded(), writable);
             }
         }

@@ -19,7 +19,7 @@ import io.daybook.stream.metadata.proto.ArchiveGroupOffset;
 import io.daybook.stream.metadata.proto.ArchiveNamespace;
 import io.daybook.stream.metadata.proto.MoveRecord;
 import io.daybook.stream.metadata.proto.NamespacePolicy;
-import java.util.HashSet;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
@@ -134,7 +134,7 @@ public final class NamespaceObject {
 
     /** Lists the streams that both the archive and the namespace have, without reading any of them. */
     private Promise<List<Long>> listStreams() {
-        Set<StreamId> existing = new HashSet<>();
+        Set<StreamId> existing = new LinkedHashSet<>();
         return deletedStreams()
                 .thenCompose(deleted -> new ArchiveCatalog(archive)
                         .streams()

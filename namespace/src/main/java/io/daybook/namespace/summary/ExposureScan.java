@@ -7,7 +7,7 @@ import io.daybook.stream.LogStream;
 import io.daybook.stream.StreamId;
 import io.daybook.stream.StreamInfo;
 import java.time.Duration;
-import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.OptionalLong;
 
@@ -33,7 +33,7 @@ final class ExposureScan {
 
     private final Result previous;
     private final Loop loop;
-    private final Map<StreamId, Oldest> oldest = new HashMap<>();
+    private final Map<StreamId, Oldest> oldest = new LinkedHashMap<>();
     private long ageMillis;
     private long bytes;
     private long exceeded;

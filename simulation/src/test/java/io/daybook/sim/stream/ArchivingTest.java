@@ -24,15 +24,15 @@ class ArchivingTest extends ArchiveFixture {
     }
 
     @Test
-    void evictsAllButTheNewestSegmentAfterKeepLocalAndThenSendsNoRequests() {
+    void evictsAllSegmentsAfterKeepLocalAndThenSendsNoRequests() {
         create(CONFIG.withArchive(ArchivePolicy.ON.withKeepLocal(ROUND.multipliedBy(3))));
         segments(3);
         run(1);
         assertThat(status().copiedOffset()).isEqualTo(9);
         assertThat(status().localOffset()).isZero();
         run(15);
-        assertThat(status().localOffset()).isEqualTo(6);
-        assertThat(ledgers()).containsExactly(info().segments().get(2).ledger());
+        assertThat(status().localOffset()).isEqualTo(9);
+        assertThat(ledgers()).isEmpty();
         long requests = store.requests();
         run(65);
         assertThat(store.requests()).isEqualTo(requests);
@@ -124,7 +124,7 @@ class ArchivingTest extends ArchiveFixture {
         store.damage(damaged, 20);
         setPolicy(EVICTING);
         run(8);
-        assertThat(status().localOffset()).isEqualTo(3);
+        assertThat(status().localOffset()).isEqualTo(6);
         assertThat(store.contains(damaged)).isFalse();
         assertAllReadable();
     }
@@ -156,8 +156,8 @@ class ArchivingTest extends ArchiveFixture {
             segment(1, 1);
         }
         run(100);
-        assertThat(metadata().segments()).extracting(SegmentInfo::evicted).containsExactly(true, false);
-        assertThat(copyCount()).isEqualTo(2);
+        assertThat(metadata().segments()).extracting(SegmentInfo::evicted).containsExactly(true);
+        assertThat(copyCount()).isEqualTo(1);
         assertAllReadable();
     }
 
@@ -201,7 +201,7 @@ class ArchivingTest extends ArchiveFixture {
         segments(2);
         world.await(namespace.truncate("s", StartPosition.offset(3)));
         run(8);
-        assertThat(status().localOffset()).isEqualTo(6);
+        assertThat(status().localOffset()).isEqualTo(9);
         assertThat(copyCount()).isEqualTo(2);
         assertAllReadable();
     }
