@@ -2,6 +2,7 @@ package io.daybook.cli.archive;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.daybook.base.config.DataSize;
 import io.daybook.base.exec.Awaiting;
 import io.daybook.base.seam.MetaStore;
 import io.daybook.bookie.embedded.EmbeddedBookies;
@@ -124,7 +125,7 @@ class ArchiveCommandTest {
 
     @Test
     void commandsAcceptEvictedSegments() {
-        assertThat(ok(run("stream info s -o json"))).contains("\"copiedOffset\":6,\"localOffset\":4", "\"ledger\":-1");
+        assertThat(ok(run("stream info s -o json"))).contains("\"copiedOffset\":6,\"localOffset\":6", "\"ledger\":-1");
         assertThat(ok(run("archive status s -o json"))).contains("\"store\":\"ok\"", "\"uncopiedBytes\":0");
         ok(run("stream check s --records"));
         run("stream force-close s --segment 1 --dry-run").assertFailed(ExitCode.REFUSED, "intact copy");
@@ -218,7 +219,7 @@ class ArchiveCommandTest {
 
     @Test
     void repairsCopiesThatStillHaveALedger() throws IOException {
-        Path stream = fill("damaged", ArchivePolicy.ON.withKeepLocal(Duration.ZERO));
+        Path stream = fill("damaged", ArchivePolicy.ON.withKeepLocalSize(DataSize.bytes(1)));
         Path local = copyAt(stream, 4).resolve("0");
         Files.write(local, new byte[(int) Files.size(local)]);
         ok(run("archive check damaged"));
@@ -339,8 +340,8 @@ class ArchiveCommandTest {
         Files.delete(last.resolve("index"));
         Files.write(first.resolve("index"), ArchiveFormat.encode(original));
         CommandOutcome read = offline("read s");
-        assertThat(ok(read)).isEqualTo("0 1 2 3");
-        assertThat(read.err()).contains("copy aa continues to offset 4");
+        assertThat(problems(read)).isEqualTo("0 1 2 3");
+        assertThat(read.err()).contains("copy aa continues to offset 4", "lacks the newest copies");
     }
 
     @Test
@@ -351,7 +352,7 @@ class ArchiveCommandTest {
         index.getSegmentBuilder().setEpoch(1);
         Files.write(last.resolve("index"), ArchiveFormat.encode(index.build()));
 
-        assertThat(ok(offline("read s"))).isEqualTo("0 1 2 3");
+        assertThat(problems(offline("read s"))).isEqualTo("0 1 2 3");
     }
 
     @Test

@@ -215,7 +215,7 @@ final class ArchivedTopicsTest {
         for (String value : List.of("a", "b", "c")) {
             appendSegment("orders", value);
         }
-        eventually().until(() -> offset(OffsetSpec.earliestLocal()) == 2 && offset(OffsetSpec.latestTiered()) == 2);
+        eventually().until(() -> offset(OffsetSpec.earliestLocal()) == 3 && offset(OffsetSpec.latestTiered()) == 2);
         assertThat(offset(OffsetSpec.earliest())).isZero();
         assertThat(offset(OffsetSpec.earliestPendingUpload())).isEqualTo(3);
         daybook.seal("orders");
@@ -225,7 +225,7 @@ final class ArchivedTopicsTest {
                 IntStream.range(0, 12).mapToObj(i -> get("text/event-stream")).toList();
         var pages =
                 IntStream.range(0, 12).mapToObj(i -> get("application/json")).toList();
-        appendSegment("orders/1", "local");
+        appendLocalSegment("orders/1", "local");
         try (var consumer = proxies.consumer(Map.of("auto.offset.reset", "none"));
                 GroupConnection connection = new GroupConnection(proxy)) {
             consumer.assign(List.of(EVICTED, new TopicPartition("orders", 1)));
@@ -248,8 +248,8 @@ final class ArchivedTopicsTest {
         create(Map.of());
         appendSegment("orders", "a");
         appendSegment("orders", "b");
-        appendSegment("orders/1", "local");
-        eventually().until(() -> offset(OffsetSpec.earliestLocal()) == 1);
+        appendLocalSegment("orders/1", "local");
+        eventually().until(() -> offset(OffsetSpec.earliestLocal()) == 2);
         daybook.seal("orders");
         storeResponds = new CompletableFuture<>();
 
@@ -300,7 +300,7 @@ final class ArchivedTopicsTest {
         create(Map.of());
         appendSegment("orders", "a");
         appendSegment("orders", "b");
-        eventually().until(() -> offset(OffsetSpec.earliestLocal()) == 1);
+        eventually().until(() -> offset(OffsetSpec.earliestLocal()) == 2);
         storeResponds = new CompletableFuture<>();
 
         CompletableFuture<Map<Errors, Integer>> search = startSearch(1);
@@ -332,7 +332,7 @@ final class ArchivedTopicsTest {
         create(Map.of());
         appendSegment("orders", "a");
         appendSegment("orders", "b");
-        eventually().until(() -> offset(OffsetSpec.earliestLocal()) == 1);
+        eventually().until(() -> offset(OffsetSpec.earliestLocal()) == 2);
         storeResponds = new CompletableFuture<>();
 
         assertThat(get("application/json").join()).contains("READ_STALLED", "archive status");
@@ -371,6 +371,11 @@ final class ArchivedTopicsTest {
         try (LogWriter writer = daybook.openWriter(stream)) {
             writer.append(value);
         }
+    }
+
+    private void appendLocalSegment(String stream, String value) {
+        daybook.configure(stream, config -> config.withArchive(ArchivePolicy.ON));
+        appendSegment(stream, value);
     }
 
     private ArchivePolicy policy(String stream) {
