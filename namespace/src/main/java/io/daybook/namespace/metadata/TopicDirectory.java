@@ -126,8 +126,10 @@ public final class TopicDirectory {
     private record Permitted(boolean kafkaBatches, boolean compaction) {}
 
     private Promise<Permitted> permitted() {
-        return features.isEnabled(StreamFeature.KAFKA_BATCHES)
-                .thenCombine(features.isEnabled(StreamFeature.COMPACTION), Permitted::new);
+        return features.policy()
+                .thenApply(policy -> new Permitted(
+                        policy.getFeaturesList().contains(StreamFeature.KAFKA_BATCHES.stored()),
+                        policy.getFeaturesList().contains(StreamFeature.COMPACTION.stored())));
     }
 
     /**
