@@ -73,6 +73,7 @@ class SettingOptionsTest {
                 "--retention-unread-size 8GiB",
                 "--archive on",
                 "--keep-local 1d",
+                "--exposure-max 5m",
                 "--keep-local-size 6GiB");
 
         for (String change : changes) {
