@@ -122,8 +122,9 @@ final class NamespaceArchiver {
     }
 
     /**
-     * Limits the rate of writes. A deleted stream leaves the list at once, because a restore would take the absence of
-     * its objects for an incomplete copy of the archive.
+     * Limits the rate of writes, with two exceptions. A deleted stream leaves the list at once, because a restore would
+     * take the absence of its objects for an incomplete copy of the archive. A group's first offset in a partition is
+     * written at once, because a consumer without one may start at the end and skip archived records.
      */
     private Promise<Boolean> isDue(ArchiveNamespace before, NamespacePolicy policy, NamespaceObject object) {
         if (before.getWrittenMs() == 0 || isOld(currentMillis)) {
@@ -135,7 +136,7 @@ final class NamespaceArchiver {
             }
             return isOld(before.getWrittenMs())
                     ? object.withSettings(before, policy).thenApply(next -> !next.equals(before))
-                    : loop.completed(false);
+                    : object.lacksOffsets(before);
         });
     }
 

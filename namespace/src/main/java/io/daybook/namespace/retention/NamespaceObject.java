@@ -40,6 +40,8 @@ public final class NamespaceObject {
     private static final Logger LOG = LoggerFactory.getLogger(NamespaceObject.class);
     private static final int PARALLELISM = 8;
 
+    private record GroupPartition(String group, long streamId) {}
+
     private final MetaStore store;
     private final NamespaceLayout layout;
     private final Archive archive;
@@ -130,6 +132,18 @@ public final class NamespaceObject {
                 })
                 .thenCompose(done -> readOffsets(before))
                 .thenApply(offsets -> next.addAllOffsets(offsets).build());
+    }
+
+    /** Returns whether a group has committed in a partition for which {@code before} has no offset of that group. */
+    Promise<Boolean> lacksOffsets(ArchiveNamespace before) {
+        return readOffsets(before)
+                .thenApply(current -> !partitionsOf(before.getOffsetsList()).containsAll(partitionsOf(current)));
+    }
+
+    private static Set<GroupPartition> partitionsOf(List<ArchiveGroupOffset> offsets) {
+        return offsets.stream()
+                .map(offset -> new GroupPartition(offset.getGroup(), offset.getStreamId()))
+                .collect(Collectors.toCollection(LinkedHashSet::new));
     }
 
     /** Lists the streams that both the archive and the namespace have, without reading any of them. */

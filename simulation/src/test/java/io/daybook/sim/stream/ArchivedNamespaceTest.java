@@ -25,6 +25,7 @@ import org.junit.jupiter.api.Test;
 
 /** The namespace object, and the operations that must not need the store. */
 class ArchivedNamespaceTest extends ArchiveFixture {
+    private String groupName = "g";
     private long committed = 1;
 
     @Test
@@ -69,6 +70,18 @@ class ArchivedNamespaceTest extends ArchiveFixture {
     }
 
     @Test
+    void writesTheFirstOffsetOfAGroupInTheNextRound() {
+        create(StreamConfig.DEFAULT);
+        janitor.archiveNamespace(() -> CompletableFuture.completedFuture(groups()));
+        run(2);
+        assertThat(stored().getOffsets(0).getGroup()).isEqualTo("g");
+
+        groupName = "new";
+        run(1);
+        assertThat(stored().getOffsets(0).getGroup()).isEqualTo("new");
+    }
+
+    @Test
     void findsLagsAndRecentTxidsWithoutTheStore() {
         createWithoutFullEviction(CONFIG);
         segments(2);
@@ -87,7 +100,7 @@ class ArchivedNamespaceTest extends ArchiveFixture {
     }
 
     private ConsumerGroups groups() {
-        ConsumerGroups.Group group = new ConsumerGroups.Group("g", "classic", 0);
+        ConsumerGroups.Group group = new ConsumerGroups.Group(groupName, "classic", 0);
         GroupOffset offset = new GroupOffset(group, "s", 0, stream.id(), committed, 0);
         return new ConsumerGroups(
                 List.of(group), List.of(new GroupTopic(group, "s", List.of(stream.id()), Map.of(0, offset))));
