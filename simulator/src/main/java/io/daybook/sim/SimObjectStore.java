@@ -56,6 +56,7 @@ public final class SimObjectStore implements ObjectStore.Opener {
     private int latePuts;
     private Duration lateness = Duration.ZERO;
     private int damagedPuts;
+    private boolean hadDamagedPuts;
     private int damagedGets;
     private Consumer<String> onChange = key -> {};
 
@@ -128,6 +129,11 @@ public final class SimObjectStore implements ObjectStore.Opener {
     /** Returns whether a put of a key with this prefix was applied after it had failed. */
     public boolean hadLatePut(String prefix) {
         return lateKeys.stream().anyMatch(key -> key.startsWith(prefix));
+    }
+
+    /** Returns whether any put has been exposed to {@link #damagedPuts}. */
+    public boolean hadDamagedPuts() {
+        return hadDamagedPuts;
     }
 
     /** Turns all faults off. Damaged objects stay damaged, and late puts still arrive. */
@@ -253,6 +259,7 @@ public final class SimObjectStore implements ObjectStore.Opener {
                 ByteBuffer joined = ByteBuffer.allocate(
                         parts.stream().mapToInt(part -> part.length).sum());
                 parts.forEach(joined::put);
+                hadDamagedPuts |= damagedPuts > 0;
                 Stored object = new Stored(
                         damageAtRate(joined.array(), damagedPuts), loop.clock().millis());
                 Map<String, Stored> target = target();

@@ -34,6 +34,7 @@ import io.daybook.stream.metadata.proto.ArchiveRestoreRecord;
 import io.daybook.stream.metadata.proto.ArchiveRestoreRecord.Mode;
 import io.daybook.stream.metadata.proto.ArchiveRestoreRecord.Phase;
 import io.daybook.stream.metadata.proto.NamespacePolicy;
+import java.time.Instant;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
@@ -111,19 +112,45 @@ public final class ArchiveRestore {
             if (earlier.getPhase() == Phase.FINISHED && isRepetition(earlier, options)) {
                 return loop.completed(ArchiveRestoreReport.FINISHED_EARLIER);
             }
-            return choose(policy, options)
-                    .thenCompose(restore -> with(
-                            restore,
-                            archive -> checkNamespaceMark(archive, restore)
-                                    .thenCompose(done -> options.dryRun() ? loop.<Void>completed(null) : claim(restore))
-                                    .thenCompose(done ->
-                                            ArchiveRestorePlan.read(archive, restore, options.backup(), reporter))
-                                    .thenCompose(plan -> apply(plan, restore, options))));
+            return choose(policy, options).thenCompose(restore -> run(restore, options));
         });
+    }
+
+    private Promise<ArchiveRestoreReport> run(ArchiveRestoreRecord restore, ArchiveRestoreOptions options) {
+        return with(
+                        restore,
+                        archive -> checkNamespaceMark(archive, restore)
+                                .thenCompose(done -> options.dryRun() ? loop.<Void>completed(null) : claim(restore))
+                                .thenCompose(
+                                        done -> ArchiveRestorePlan.read(archive, restore, options.backup(), reporter)))
+                .thenCompose(plan -> options.acceptDataLoss() && isOvertaken(restore, plan)
+                        ? run(following(plan.newestGeneration(), restore), options)
+                        : apply(plan, restore, options));
+    }
+
+    /**
+     * Returns whether a generation whose object is missing has used the number of this restore. The number determines
+     * how many offsets are skipped, so both would continue at the same offsets.
+     */
+    private static boolean isOvertaken(ArchiveRestoreRecord restore, ArchiveRestorePlan plan) {
+        return restore.getPhase() == Phase.CLAIMED
+                && restore.getMode() == Mode.DISASTER
+                && plan.newestGeneration() >= StreamConversion.generationNumber(restore);
+    }
+
+    private ArchiveRestoreRecord following(long generation, ArchiveRestoreRecord restore) {
+        return restore.toBuilder()
+                .setLocation(restore.getLocation().toBuilder().setGeneration(generationAfter(generation)))
+                .build();
+    }
+
+    private String generationAfter(long number) {
+        return (number + 1) + "-" + ArchiveFormat.newId(entropy);
     }
 
     private static boolean isRepetition(ArchiveRestoreRecord earlier, ArchiveRestoreOptions options) {
         return earlier.getMode() == options.mode()
+                && earlier.getBackupStartedMs() == options.backupStartedMillis()
                 && earlier.getLocation().getUri().equals(options.uri());
     }
 
@@ -136,7 +163,7 @@ public final class ArchiveRestore {
                 throw new BackupException(
                         Kind.CONFLICT,
                         "the restore from %s has not finished; repeat it with that location and %s"
-                                .formatted(earlier.getLocation().getUri(), describe(earlier.getMode())));
+                                .formatted(earlier.getLocation().getUri(), describe(earlier)));
             }
             return loop.completed(earlier);
         }
@@ -149,19 +176,24 @@ public final class ArchiveRestore {
         return target.checkEmpty()
                 .thenCompose(done -> ArchiveCatalog.generations(options.uri(), config, loop))
                 .thenCompose(names -> isStillClaimed(earlier, names, options)
-                        ? loop.completed(
-                                earlier.toBuilder().setMode(options.mode()).build())
+                        ? loop.completed(earlier.toBuilder()
+                                .setMode(options.mode())
+                                .setBackupStartedMs(options.backupStartedMillis())
+                                .build())
                         : next(names, options))
                 .thenCompose(
                         restore -> target.checkNoOtherUser(restore.getLocation().getArchiveId())
                                 .thenApply(done -> restore));
     }
 
-    private static String describe(Mode mode) {
-        return switch (mode) {
+    private static String describe(ArchiveRestoreRecord restore) {
+        if (restore.getBackupStartedMs() != 0) {
+            return "the backup from " + Instant.ofEpochMilli(restore.getBackupStartedMs());
+        }
+        return switch (restore.getMode()) {
             case MOVE -> "--no-gap";
             case REHEARSAL -> "--read-only";
-            default -> "without --no-gap and --read-only";
+            default -> "without a backup, --no-gap and --read-only";
         };
     }
 
@@ -181,6 +213,7 @@ public final class ArchiveRestore {
         ArchiveRestoreRecord.Builder restore = ArchiveRestoreRecord.newBuilder()
                 .setPhase(Phase.CLAIMED)
                 .setMode(options.mode())
+                .setBackupStartedMs(options.backupStartedMillis())
                 .setSourceGeneration(source);
         ArchiveLocation.Builder location = restore.getLocationBuilder().setUri(options.uri());
         return with(
@@ -188,10 +221,7 @@ public final class ArchiveRestore {
                 archive -> archiveId(archive, source)
                         .thenCombine(newestNumber(archive, source), (archiveId, number) -> {
                             location.setArchiveId(archiveId)
-                                    .setGeneration(
-                                            options.mode() == Mode.REHEARSAL
-                                                    ? source
-                                                    : (number + 1) + "-" + ArchiveFormat.newId(entropy));
+                                    .setGeneration(options.mode() == Mode.REHEARSAL ? source : generationAfter(number));
                             return restore.build();
                         }));
     }

@@ -16,4 +16,10 @@ public record ArchiveRestoreOptions(
         Mode mode,
         boolean dryRun,
         boolean acceptDataLoss,
-        @Nullable BackedUpNamespace backup) {}
+        @Nullable BackedUpNamespace backup) {
+
+    /** Returns the time that identifies the backup, or 0 without one. */
+    long backupStartedMillis() {
+        return backup == null ? 0 : backup.startedMillis();
+    }
+}

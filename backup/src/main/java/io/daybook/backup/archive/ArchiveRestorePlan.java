@@ -55,6 +55,8 @@ final class ArchiveRestorePlan {
     /** Whether an {@code info} is from a release that always writes the object {@code namespace} too. */
     private boolean expectsNamespace;
 
+    private long newestGeneration;
+
     private ArchiveRestorePlan(
             Archive archive, ArchiveRestoreRecord restore, @Nullable BackedUpNamespace backup, long nowMillis) {
         this.archive = archive;
@@ -119,13 +121,19 @@ final class ArchiveRestorePlan {
         if (!chain.info().getFinalMark().equals(namespace.getFinalMark())) {
             unmarked.add(chain.stream().name());
         }
-        long usedEnd = inBackup == null ? 0 : inBackup.getTail().getNextOffset();
-        streams.put(id, StreamConversion.ofArchived(chain, usedEnd, restore, nowMillis));
+        if (inBackup != null && chain.description().problem() != null) {
+            warnings.add(
+                    "stream %s takes the name %s and its settings from the backup".formatted(id, inBackup.getName()));
+        }
+        streams.put(id, StreamConversion.ofArchived(chain, backup, restore, nowMillis));
     }
 
     private void checkGeneration(ArchivedChain chain) {
         String source = restore.getSourceGeneration();
-        long number = ArchiveCatalog.generationOf(chain.info());
+        long number = chain.copies().valid().stream()
+                .mapToLong(copy -> ArchiveFormat.generationNumber(copy.generation()))
+                .reduce(ArchiveCatalog.generationOf(chain.info()), Math::max);
+        newestGeneration = Math.max(newestGeneration, number);
         if (!source.isEmpty() && number > ArchiveFormat.generationNumber(source)) {
             problems.add(
                     "the archive lacks the object of generation %d below %s, although that generation has written other objects"
@@ -265,6 +273,11 @@ final class ArchiveRestorePlan {
         return marked == StreamConversion.generationNumber(restore) - 1
                 ? null
                 : "another cluster has taken the archive over since its final mark, and may have appended records";
+    }
+
+    /** Returns the highest number of a generation that has written an object of a stream. */
+    long newestGeneration() {
+        return newestGeneration;
     }
 
     /** Returns the partitions of each topic, in order. An ordinary stream is a topic with one partition. */

@@ -128,6 +128,21 @@ public final class PlannedMove {
         });
     }
 
+    /** Completes with whether there is anything to cancel. A command that raced a cancellation leaves only blocks. */
+    public Promise<Boolean> isBegun() {
+        SortedSet<StreamId> blocked = new TreeSet<>();
+        return Async.on(loop, features::currentPolicy)
+                .thenCompose(policy -> policy.hasMove()
+                        ? loop.completed(true)
+                        : forEachStream(stream -> {
+                                    if (AppendBlocks.isMoving(stream)) {
+                                        blocked.add(stream.id());
+                                    }
+                                    return loop.completed(stream);
+                                })
+                                .thenApply(done -> !blocked.isEmpty()));
+    }
+
     /** Removes the mark of the whole archive, and lets the workers remove those of the streams. */
     public Promise<Void> unmark() {
         return Async.on(loop, archive::checkOwnership)

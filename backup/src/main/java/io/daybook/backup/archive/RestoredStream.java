@@ -33,6 +33,39 @@ record RestoredStream(
         return new RestoredStream(id, nextName, createdMillis, nextTopic, stored, cursors, archivedEnd, highestLedger);
     }
 
+    /** Returns whether the stream's settings are known. Without an {@code info}, it has no time of creation. */
+    boolean isDescribed() {
+        return createdMillis != 0;
+    }
+
+    /** Returns this stream with the settings of another partition of its topic. */
+    RestoredStream configuredLike(RestoredStream sibling) {
+        StreamRecord.Builder next = withSettingsOf(
+                StreamMetadataFormat.parse(sibling.stored.toByteArray()),
+                StreamMetadataFormat.parse(stored.toByteArray()));
+        next.getConfigBuilder().clearInitialOffset();
+        return new RestoredStream(
+                id,
+                name,
+                sibling.createdMillis,
+                sibling.topic,
+                next.build().toByteString(),
+                cursors,
+                archivedEnd,
+                highestLedger);
+    }
+
+    /** Returns {@code stream} with the configuration and the time of creation of {@code model}, and the features of both. */
+    static StreamRecord.Builder withSettingsOf(StreamRecord model, StreamRecord stream) {
+        return stream.toBuilder()
+                .setFormat(Math.max(stream.getFormat(), model.getFormat()))
+                .setCreatedMs(model.getCreatedMs())
+                .setConfig(model.getConfig())
+                .addAllFeatures(model.getFeaturesList().stream()
+                        .filter(feature -> !stream.getFeaturesList().contains(feature))
+                        .toList());
+    }
+
     /** Returns the id of partition 0 of the stream's topic. */
     StreamId topicId() {
         return topic.getPartition() == 0 ? id : new StreamId(topic.getFirstStreamId());

@@ -44,7 +44,7 @@ final class RestoredTopics {
         Comparator<RestoredStream> byAge =
                 Comparator.comparingLong(RestoredStream::createdMillis).thenComparing(RestoredStream::id);
         List<SortedMap<Integer, RestoredStream>> newestFirst = byTopic.values().stream()
-                .sorted(Comparator.comparing(found -> found.firstEntry().getValue(), byAge.reversed()))
+                .sorted(Comparator.comparing(RestoredTopics::model, byAge.reversed()))
                 .toList();
         Set<String> taken = new HashSet<>();
         List<List<RestoredStream>> topics = new ArrayList<>();
@@ -95,8 +95,16 @@ final class RestoredTopics {
         return stream.named(name, TopicSettings.getDefaultInstance());
     }
 
+    /** Returns the partition that gives a topic its name and settings. */
+    private static RestoredStream model(SortedMap<Integer, RestoredStream> found) {
+        return found.values().stream()
+                .filter(RestoredStream::isDescribed)
+                .findFirst()
+                .orElse(found.firstEntry().getValue());
+    }
+
     private List<RestoredStream> complete(SortedMap<Integer, RestoredStream> found) {
-        RestoredStream model = found.firstEntry().getValue();
+        RestoredStream model = model(found);
         List<Long> listed = model.topic().getPartitionIdsList();
         int count = Math.max(found.lastKey(), listed.size()) + 1;
         if (count == 1) {
@@ -115,6 +123,10 @@ final class RestoredTopics {
                         ? topicId.value()
                         : index <= listed.size() ? listed.get(index - 1) : ProducerSequence.idOf(topicId + " " + index);
                 stream = emptyLike(model, id);
+            } else if (!stream.isDescribed()) {
+                onWarning.accept("stream %s is partition %d of topic %s, and takes the settings of %s"
+                        .formatted(stream.id(), index, topic, model.name()));
+                stream = stream.configuredLike(model);
             }
             TopicSettings.Builder place =
                     stream.topic().toBuilder().setPartition(index).clearPartitionIds();

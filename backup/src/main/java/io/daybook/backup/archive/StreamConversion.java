@@ -1,5 +1,6 @@
 package io.daybook.backup.archive;
 
+import io.daybook.backup.BackedUpNamespace;
 import io.daybook.namespace.StreamName;
 import io.daybook.namespace.archive.ArchiveCatalog;
 import io.daybook.namespace.archive.ArchivedChain;
@@ -29,6 +30,7 @@ import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Turns what is left of one stream of the old cluster into the stream of the new one. That stream has the old id, its
@@ -70,11 +72,25 @@ final class StreamConversion {
     /**
      * Converts a stream that has objects.
      *
-     * @param usedEnd an offset that the stream is known to have reached, or 0
+     * @param backup shows which offsets the stream has reached, and replaces a missing {@code info}
      */
-    static RestoredStream ofArchived(ArchivedChain chain, long usedEnd, ArchiveRestoreRecord restore, long nowMillis) {
-        StreamRecord info = chain.info().getStream();
+    static RestoredStream ofArchived(
+            ArchivedChain chain, @Nullable BackedUpNamespace backup, ArchiveRestoreRecord restore, long nowMillis) {
         StreamMetadata archived = chain.stream();
+        StreamRecord inBackup = backup == null ? null : backup.streams().get(archived.id());
+        long usedEnd = inBackup == null ? 0 : inBackup.getTail().getNextOffset();
+        StreamRecord info = chain.info().getStream();
+        Map<String, CursorRecord> cursors = chain.info().getCursorsMap();
+        boolean described = chain.description().problem() == null;
+        if (!described && backup != null && inBackup != null) {
+            // The assumed features stay, because the stream may have been compacted since the backup.
+            info = RestoredStream.withSettingsOf(inBackup, info)
+                    .setName(inBackup.getName())
+                    .setTopic(inBackup.getTopic())
+                    .build();
+            cursors = backup.cursors().getOrDefault(archived.id(), Map.of());
+            described = true;
+        }
         StreamConversion conversion = new StreamConversion(
                 info.toBuilder()
                         .setHead(archived.head())
@@ -84,7 +100,7 @@ final class StreamConversion {
                 nowMillis);
         conversion.addSegments(chain);
         conversion.addGarbage(chain);
-        if (chain.description().problem() != null) {
+        if (!described) {
             conversion.stream.setName(StreamName.ofRestored(archived.id()).value());
             conversion.stream.getConfigBuilder().setEventTimes(archived.tail().maxEventTime() != 0);
         }
@@ -94,7 +110,7 @@ final class StreamConversion {
                         usedEnd,
                         Math.max(info.getTail().getNextOffset(), chain.info().getCopiedOffset())),
                 ArchiveCatalog.generationOf(chain.info()),
-                chain.info().getCursorsMap());
+                cursors);
     }
 
     /** Converts a stream that has no objects, and so has lost all its records. */

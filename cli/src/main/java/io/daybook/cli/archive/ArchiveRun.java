@@ -149,12 +149,12 @@ final class ArchiveRun extends ConnectedCommand {
     }
 
     private void cancelFinal(ArchiveSession session, Namespace opened) throws IOException {
-        if (!session.policy().hasMove()) {
+        PlannedMove move = session.move(opened);
+        if (!BackupCalls.await(move.isBegun())) {
             System.err.println("appends are not blocked; nothing to do");
             return;
         }
         checkWorkers(session);
-        PlannedMove move = session.move(opened);
         BackupCalls.await(move.unmark());
         archive(enabledStreams(session), session, opened);
         if (exitCode == ExitCode.OK) {

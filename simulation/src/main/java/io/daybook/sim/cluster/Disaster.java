@@ -99,8 +99,12 @@ final class Disaster {
         if (random.flip()) {
             target.interruptRestore(mode, random.magnitude(1, 2_000));
         }
-        // The faults of the store can leave damaged objects that no stream lists.
-        if (target.restore(mode, false).outcome() == ArchiveRestoreReport.Outcome.INCOMPLETE) {
+        ArchiveRestoreReport report = target.restore(mode, false);
+        if (report.outcome() == ArchiveRestoreReport.Outcome.INCOMPLETE) {
+            // Only the faults of the store can leave damaged objects, which no stream lists.
+            if (!cluster.archive().store().hadDamagedPuts()) {
+                throw Invariant.COPIES_RESTORABLE.violation("an intact archive is refused: " + report.problems());
+            }
             target.restore(mode, true);
         }
         StreamChecks checks = new StreamChecks(target.cluster(), catalog, "checker");
@@ -114,7 +118,10 @@ final class Disaster {
                 checkAppend(target, stream, restored, old, mode);
             }
         });
-        target.resumeCollection();
+        String refusal = target.resumeCollection();
+        if (refusal != null) {
+            throw Invariant.COPIES_RESTORABLE.violation("resume-gc is refused after the restore: " + refusal);
+        }
         target.world().runFor(Duration.ofMinutes(3));
     }
 

@@ -98,6 +98,10 @@ final class MoveTool {
         world.await(move.markFinal());
     }
 
+    boolean isMoveBegun() {
+        return world.await(move.isBegun());
+    }
+
     void cancelFinal() {
         world.await(move.unmark());
         run();
@@ -109,7 +113,7 @@ final class MoveTool {
                 Async.on(client.loop(), () -> new StreamMetadataHandle(streams, stream, client.loop()).read()));
     }
 
-    private void change(StreamId stream, Mutation mutation) {
+    void change(StreamId stream, Mutation mutation) {
         world.await(Async.on(
                 client.loop(), () -> new StreamMetadataHandle(streams, stream, client.loop()).change(mutation)));
     }

@@ -42,6 +42,7 @@ import io.daybook.stream.StreamInfo;
 import io.daybook.stream.StreamReader;
 import io.daybook.stream.StreamWriter;
 import io.daybook.stream.archive.ArchiveFormat;
+import io.daybook.stream.metadata.AppendBlocks;
 import io.daybook.stream.metadata.SegmentInfo;
 import io.daybook.stream.metadata.proto.ArchiveGroupOffset;
 import io.daybook.stream.metadata.proto.ArchiveIndex;
@@ -56,6 +57,8 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Restores the archive of a lost cluster into a new one. Each record has its original offset as its text. */
 final class DisasterTest {
@@ -202,19 +205,25 @@ final class DisasterTest {
 
     @Test
     void noticesThatTheNewestGenerationIsMissing() {
-        create("s", 1);
+        String key = ArchiveFormat.infoKey(create("s", 1).id());
+        create("other", 1);
         tool.run();
         NewCluster second = new NewCluster(cluster);
         second.restore(Mode.DISASTER, false);
         second.resumeCollection();
         new MoveTool(second.cluster(), GroupSource.NONE).run();
         NewCluster third = new NewCluster(second.cluster());
+        long used = append(second, "s");
+        third.store().write(key, store.read(key));
         third.store().remove(third.store().keys(ArchiveFormat.GENERATIONS).getLast());
 
         assertThat(third.restore(Mode.DISASTER, false).problems())
                 .singleElement()
                 .asString()
                 .contains("generation 2");
+
+        third.restore(Mode.DISASTER, true);
+        assertThat(append(third, "s")).isEqualTo(used + GAP);
     }
 
     @Test
@@ -225,26 +234,73 @@ final class DisasterTest {
         next.store().remove(ArchiveFormat.NAMESPACE);
         append(world, old, "s");
         tool.run();
-        byte[] file = new RestoreTool(cluster).backUp();
 
-        assertThat(next.restore(BackedUpNamespace.read(new ByteArrayInputStream(file), layout))
-                        .problems())
+        assertThat(next.restore(backUp()).problems())
                 .anyMatch(problem -> problem.contains("that the backup lists, with offsets 1 to 1"))
                 .anyMatch(problem -> problem.contains("'namespace' is missing"));
     }
 
-    @Test
-    void returnsAPartitionWithoutItsInfoToItsTopic() {
+    @ParameterizedTest
+    @ValueSource(strings = {"t", "t/1"})
+    void returnsAPartitionWithoutItsInfoToItsTopic(String partition) {
         world.await(old.topics().create("t", 3, new TopicConfig(ARCHIVED, TopicConfig.Cleanup.DELETE)));
-        append(world, old, "t/1");
+        append(world, old, partition);
         tool.run();
         NewCluster next = new NewCluster(cluster);
-        next.store().remove(ArchiveFormat.infoKey(world.await(old.open("t/1")).id()));
+        next.store()
+                .remove(ArchiveFormat.infoKey(world.await(old.open(partition)).id()));
 
         next.restore(Mode.DISASTER, true);
 
         assertThat(next.world().await(next.namespace().list(""))).containsExactly("t", "t/1", "t/2");
-        assertThat(read(next, "t/1")).containsExactly(0L);
+        assertThat(read(next, partition)).containsExactly(0L);
+        assertThat(next.world().await(next.namespace().describe(partition)).config())
+                .isEqualTo(world.await(old.describe(partition)).config());
+    }
+
+    @Test
+    void aBackupReplacesAMissingInfo() throws IOException {
+        LogStream stream = create("s", 2);
+        world.await(stream.moveCursor("c", 1, true, true));
+        tool.run();
+        BackedUpNamespace backup = backUp();
+        NewCluster next = new NewCluster(cluster);
+        next.store().remove(ArchiveFormat.infoKey(stream.id()));
+
+        next.restore(new ArchiveRestoreOptions(SimArchive.URI, Mode.DISASTER, false, true, backup));
+
+        LogStream restored = next.world().await(next.namespace().open("s"));
+        assertThat(next.world().await(restored.describe()).config())
+                .isEqualTo(world.await(stream.describe()).config());
+        assertThat(next.world().await(restored.cursors())).singleElement().returns(1L, cursor -> cursor.offset());
+        assertThat(read(next, "s")).containsExactly(0L, 1L);
+    }
+
+    @Test
+    void refusesABackupAfterARestoreWithoutIt() throws IOException {
+        create("s", 1);
+        tool.run();
+        BackedUpNamespace backup = backUp();
+        NewCluster next = new NewCluster(cluster);
+        next.restore(Mode.DISASTER, false);
+
+        assertThatThrownBy(() -> next.restore(backup)).hasMessageContaining("has the stream s");
+    }
+
+    private BackedUpNamespace backUp() throws IOException {
+        return BackedUpNamespace.read(new ByteArrayInputStream(new RestoreTool(cluster).backUp()), layout);
+    }
+
+    @Test
+    void cancelsABlockThatHasOutlivedItsMove() {
+        LogStream stream = create("s", 1);
+        assertThat(tool.isMoveBegun()).isFalse();
+        tool.change(stream.id(), AppendBlocks.block("1-ab/cd"));
+
+        assertThat(tool.isMoveBegun()).isTrue();
+        tool.cancelFinal();
+
+        assertThat(append(world, old, "s")).isEqualTo(1);
     }
 
     @Test
@@ -526,7 +582,7 @@ final class DisasterTest {
         append(world, old, "local");
         world.await(local.moveCursor("c", 1, true, true));
         tool.run();
-        byte[] file = new RestoreTool(cluster).backUp();
+        BackedUpNamespace backup = backUp();
         append(world, old, "s");
         create("newer", 1);
         world.await(deleted.delete());
@@ -534,7 +590,7 @@ final class DisasterTest {
         tool.run();
         NewCluster next = new NewCluster(cluster);
 
-        next.restore(BackedUpNamespace.read(new ByteArrayInputStream(file), layout));
+        next.restore(backup);
 
         assertThat(next.world().await(next.namespace().list(""))).containsExactly("local", "newer", "s");
         assertThat(read(next, "s")).containsExactly(0L, 1L);
