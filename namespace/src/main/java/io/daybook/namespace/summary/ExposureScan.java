@@ -4,12 +4,15 @@ import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import io.daybook.stream.ArchiveStatus;
 import io.daybook.stream.LogStream;
+import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamId;
 import io.daybook.stream.StreamInfo;
 import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.OptionalLong;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Adds up the <em>exposure</em> of a namespace during one {@link StreamScan}: the age and size of the records of
@@ -19,6 +22,8 @@ import java.util.OptionalLong;
  * <p>Thread safety: confined to the scan's loop.
  */
 final class ExposureScan {
+    private static final Logger LOG = LoggerFactory.getLogger(ExposureScan.class);
+
     /** The oldest record of a stream that is not in the archive. */
     record Oldest(long offset, long millis) {}
 
@@ -43,7 +48,7 @@ final class ExposureScan {
         this.loop = loop;
     }
 
-    /** Fails with a {@code StreamException} if the oldest record cannot be read. */
+    /** A record that cannot be read counts from now, so that a stream whose bookies are down still raises the alert. */
     Promise<Void> add(LogStream stream, StreamSummary summary) {
         StreamInfo info = summary.info();
         ArchiveStatus status = info.archive();
@@ -55,8 +60,14 @@ final class ExposureScan {
         Oldest known = previous.oldest().get(info.id());
         Promise<OptionalLong> millis = known != null && known.offset() == offset
                 ? loop.completed(OptionalLong.of(known.millis()))
-                : loop.adopt(StreamSummary.readTimestamp(stream, offset));
-        return millis.thenAccept(found -> found.ifPresent(timestamp -> add(info, new Oldest(offset, timestamp))));
+                : loop.<OptionalLong>adopt(StreamSummary.readTimestamp(stream, offset))
+                        .recover(StreamException.class, failure -> {
+                            LOG.debug(
+                                    "cannot read offset {} of stream {}: {}", offset, info.id(), failure.getMessage());
+                            return OptionalLong.empty();
+                        });
+        return millis.thenAccept(
+                found -> add(info, new Oldest(offset, found.orElse(loop.clock().millis()))));
     }
 
     private void add(StreamInfo info, Oldest record) {

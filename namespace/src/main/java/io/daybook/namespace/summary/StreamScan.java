@@ -125,7 +125,6 @@ final class StreamScan {
                 .thenCompose(summary -> {
                     LogStream stream =
                             namespace.cache().stream(name, summary.info().id());
-                    // A stream that fails keeps its previous samples, so it must not get new ones.
                     return exposure.add(stream, summary).thenRun(() -> add(stream, summary));
                 })
                 .recover(StreamException.class, failure -> {

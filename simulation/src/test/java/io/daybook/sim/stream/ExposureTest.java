@@ -10,6 +10,7 @@ import io.daybook.stream.ArchivePolicy;
 import io.daybook.stream.CompactionPolicy;
 import io.daybook.stream.StreamWriter;
 import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
 /** The age and size of the records that are not in the archive, in simulated time. */
@@ -55,6 +56,21 @@ final class ExposureTest extends ArchiveFixture {
     }
 
     @Test
+    void reportsAStreamWhoseRecordsCannotBeRead() {
+        create(CONFIG.withArchive(ArchivePolicy.ON.withExposureMax(LIMIT)));
+        janitor.close();
+        segments(1);
+        world.ledgers.gateBatchReads(
+                metadata().segments().getFirst().ledger().value(), bytes -> new CompletableFuture<>());
+        janitor = world.janitor();
+        startMetrics();
+
+        run(3);
+
+        assertThat(gauge("exceeded.streams")).isOne();
+    }
+
+    @Test
     void doesNotCountAReplacementWhoseRecordsAreInOlderCopies() {
         start(ArchivePolicy.ON);
         segments(3);
@@ -69,6 +85,10 @@ final class ExposureTest extends ArchiveFixture {
 
     private void start(ArchivePolicy policy) {
         create(CONFIG.withArchive(policy));
+        startMetrics();
+    }
+
+    private void startMetrics() {
         metrics = new NamespaceMetrics(
                 world.process("exporter"),
                 GroupSource.NONE,
