@@ -41,6 +41,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -363,6 +364,30 @@ class ArchiveReadTest extends ArchiveFixture {
     }
 
     @Test
+    void aPageThatRestartsForATurnReportsTheLossThatItHasPassed() {
+        create(CONFIG);
+        janitor.close();
+        segment(1, 1);
+        world.await(stream.acceptLoss(1));
+        janitor = world.janitor();
+        segments(2);
+        run(2);
+        world.config = world.config.withArchive(world.config.archive().withMemory(DataSize.mebibytes(2)));
+        StreamService service = startProxy();
+        store.delay(Duration.ofSeconds(2));
+
+        List<CompletableFuture<Page>> pages = Stream.generate(() -> readPage(service, StartPosition.head(), HOLES))
+                .limit(14)
+                .toList();
+        world.sim.runFor(Duration.ofMillis(500));
+        assertThat(service.memory().readers().waiting()).isPositive();
+
+        assertThat(pages)
+                .allSatisfy(page ->
+                        assertThat(world.await(page).records().gaps()).containsExactly(new Gap(0, 1, Gap.Reason.LOST)));
+    }
+
+    @Test
     void aPageThatGetsItsTurnLateStillGetsItsRecords() {
         int blocks = 24;
         evictForABusyCache(blocks);
@@ -388,8 +413,12 @@ class ArchiveReadTest extends ArchiveFixture {
     }
 
     private static CompletableFuture<Page> readPage(StreamService service, StartPosition from) {
+        return readPage(service, from, ReaderOptions.DEFAULT);
+    }
+
+    private static CompletableFuture<Page> readPage(StreamService service, StartPosition from, ReaderOptions options) {
         Reservation memory = service.memory().responses().newReservation();
-        PageQuery query = new PageQuery(from, ReaderOptions.DEFAULT, 1, Duration.ZERO, 0);
+        PageQuery query = new PageQuery(from, options, 1, Duration.ZERO, 0);
         return service.reads()
                 .read(
                         Caller.unrestricted("reader"),

@@ -6,6 +6,7 @@ import io.daybook.proxy.ends.EndOffsets;
 import io.daybook.proxy.follow.TailWait;
 import io.daybook.proxy.owned.ProxyComponents;
 import io.daybook.proxy.owned.StreamRequests;
+import io.daybook.stream.AcceptedLosses;
 import io.daybook.stream.CursorInfo;
 import io.daybook.stream.CursorOptions;
 import io.daybook.stream.LogStream;
@@ -207,7 +208,10 @@ public final class CursorOperations {
     }
 
     private static List<CursorStatus> statuses(List<CursorInfo> cursors, StreamInfo stream) {
-        return cursors.stream().map(cursor -> status(cursor, stream)).toList();
+        AcceptedLosses losses = stream.acceptedLosses();
+        return cursors.stream()
+                .map(cursor -> new CursorStatus(cursor, losses.recordsBetween(cursor.offset(), stream.tail())))
+                .toList();
     }
 
     private static CursorStatus status(CursorInfo cursor, StreamInfo stream) {

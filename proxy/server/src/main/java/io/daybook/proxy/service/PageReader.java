@@ -361,7 +361,8 @@ final class PageReader {
                     throw archiveStalled();
                 }
                 if (readerMemory.budget().waiting() > 0 && !archiveTurn.tryResize(1)) {
-                    restartOffset = next;
+                    // The restarted page must report the same gaps.
+                    restartOffset = gaps.isEmpty() ? next : gaps.getFirst().from();
                     throw archiveStalled();
                 }
                 return readEvicted(limit, bytes);
