@@ -110,8 +110,8 @@ final class S3Clients implements AutoCloseable {
             return fallback;
         }
         // A store that refuses the listing may still accept this request.
-        if (S3Failures.isResponse(second) || S3Failures.isResponse(first)) {
-            return S3Failures.isResponse(second) ? fallback : preferred;
+        if (S3Failures.isResponse(first) || S3Failures.isResponse(second)) {
+            return S3Failures.isResponse(first) ? preferred : fallback;
         }
         request.fail(
                 Kind.UNAVAILABLE,

@@ -77,7 +77,7 @@ final class S3Failures {
             case ClosedChannelException _ -> "the connection was closed";
             case UnknownHostException _ -> "unknown host " + message;
             case CertPathBuilderException _, CertPathValidatorException _ ->
-                "the store's certificate is not trusted (%s); name a private CA in AWS_CA_BUNDLE, or as ca_bundle in the credentials file"
+                "the store's certificate is not trusted (%s); name a private CA in AWS_CA_BUNDLE, or as ca_bundle in the credentials file; if you have, look for a warning about that file"
                         .formatted(message);
             // The SDK does not report the status of the proxy's response.
             case IOException _

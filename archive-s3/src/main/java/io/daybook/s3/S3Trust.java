@@ -63,7 +63,7 @@ final class S3Trust extends X509ExtendedTrustManager {
             try {
                 authorities.addAll(read(version.file()));
             } catch (IOException unusable) {
-                LOG.warn("the archive does not use a bundle of CA certificates: {}", FileReason.of(unusable));
+                LOG.warn("ignoring a CA bundle of the archive: {}", FileReason.of(unusable));
             }
         }
         try {

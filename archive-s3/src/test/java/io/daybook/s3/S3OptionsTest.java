@@ -240,6 +240,17 @@ final class S3OptionsTest {
     }
 
     @Test
+    void keepsTheHttpsProxyIfBothRoutesGetAnError() throws Exception {
+        try (StubServer outside = StubServer.withTls(authority);
+                StubProxy toOutside = new StubProxy(outside.port())) {
+            outside.handler = exchange -> StubServer.respond(exchange, 403, "<Error><Code>AccessDenied</Code></Error>");
+            server.handler = outside.handler;
+            environment.put("HTTPS_PROXY", toOutside.address());
+            assertPutFails(open(""), "through the web proxy " + toOutside.address(), "403");
+        }
+    }
+
+    @Test
     @Tag("process")
     void connectsDirectlyIfTheHttpsProxyHangs() {
         environment.put("HTTPS_PROXY", proxy.address());
