@@ -110,7 +110,8 @@ export class RecordBrowser extends RecordPage {
 
   async #bounds(signal) {
     const stream = await request(streamPath(this.stream), { signal });
-    return { head: exact(stream, "head"), tail: exact(stream, "tail") };
+    const losses = stream.ledgers.filter((segment) => segment.state === "LOSS_ACCEPTED").map((segment) => ({ from: exact(segment, "from"), to: exact(segment, "to") }));
+    return { head: exact(stream, "head"), tail: exact(stream, "tail"), losses };
   }
 
   async #searchForward(position, signal) {
@@ -135,14 +136,19 @@ export class RecordBrowser extends RecordPage {
 
   /** Searches the records before the given offset, or before the tail if the offset is undefined. */
   async #searchBackward(before, signal) {
-    const { head, tail } = await this.#bounds(signal);
+    const { head, tail, losses } = await this.#bounds(signal);
     const end = max(head, before ?? tail);
     const batchMax = BigInt(this.filter ? SEARCH_BATCH : PAGE_SIZE);
     let batch = batchMax;
     let start = end;
     let records = [];
     for (let received = 0, searched = 0; start > head && records.length < PAGE_SIZE && searched < SEARCH_RECORDS_MAX && received < CHARACTERS_MAX; ) {
-      const from = max(head, start - batch);
+      const loss = losses.findLast((each) => each.from < start);
+      if (loss && loss.to >= start) {
+        start = max(head, loss.from);
+        continue;
+      }
+      const from = max(max(head, loss?.to ?? head), start - batch);
       const page = await this.#read({ from, limit: min(batchMax, start - from), minOffset: start }, signal);
       received += characters(page.records);
       if (exact(page, "next") >= start) {

@@ -18,12 +18,15 @@ import com.linecorp.armeria.server.HttpService;
 import io.daybook.admin.AdminJson;
 import io.daybook.admin.AdminServer;
 import io.daybook.admin.Problem;
+import io.daybook.base.config.DataSize;
 import io.daybook.base.exec.Awaiting;
 import io.daybook.ledger.metadata.MetadataUri;
+import io.daybook.namespace.Daybook;
 import io.daybook.proxy.access.AccessConfig;
 import io.daybook.proxy.server.AdminSettings;
 import io.daybook.proxy.server.ProxyConfig;
 import io.daybook.proxy.server.ProxyProcess;
+import io.daybook.stream.StreamConfig;
 import java.io.IOException;
 import java.io.InputStream;
 import java.net.URLEncoder;
@@ -39,6 +42,7 @@ import java.util.Base64;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -110,6 +114,7 @@ class ConsoleTest {
     private static WebDriverWait browserWait;
     private static BlockingWebClient streams;
     private static Admin kafka;
+    private static String proxy;
     private static String endpoints;
     // The URL that the dev command prints, and the admin token of that proxy.
     private static String console;
@@ -130,6 +135,7 @@ class ConsoleTest {
         String ready = dev.awaitReady();
         kafka = Admin.create(Map.<String, Object>of("bootstrap.servers", find("kafka=(\\S+)", ready)));
         streams = BlockingWebClient.of("http://" + find("http=(\\S+)", ready) + "/v1/streams");
+        proxy = "daybook://" + find("http=(\\S+)", ready);
         Awaiting.until("dev prints the console", () -> Files.readString(log).contains("the console is at"));
         console = find("the console is at (\\S+)", Files.readString(log));
         token = Files.readString(Path.of(find("admin token: (.+)\\)", Files.readString(log))))
@@ -581,6 +587,30 @@ class ConsoleTest {
         awaitOrders(0, 49);
         await(".filter").sendKeys("ORDER 11");
         awaitTexts(VALUES, shown -> shown.size() == 11 && shown.get(10).equals("order 119"));
+    }
+
+    @Test
+    void showsTheRecordsAroundAnAcceptedLoss() {
+        try (Daybook daybook = Daybook.connect(proxy)) {
+            daybook.create("damaged", StreamConfig.DEFAULT.withSegmentSizeMax(DataSize.kibibytes(64)));
+            byte[] large = new byte[100 << 10];
+            new SplittableRandom(1).nextBytes(large);
+            appendRecords("damaged", List.of(Map.of("value", Base64.getEncoder().encodeToString(large))));
+            Awaiting.until("the segment rolls", () -> {
+                append("damaged", "before");
+                return daybook.describe("damaged").segments().getFirst().state().equals("CLOSED");
+            });
+            append("damaged", "lost");
+            long end = daybook.acceptLoss("damaged", 2).segments().getFirst().endOffset();
+            append("damaged", "after");
+
+            open("streams/damaged");
+
+            awaitTexts(
+                    VALUES, shown -> shown.size() == end + 1 && shown.getFirst().equals("after"));
+            awaitTexts("a.word.warning", "loss accepted");
+            daybook.delete("damaged");
+        }
     }
 
     private static void awaitOrders(int first, int last) {

@@ -107,12 +107,12 @@ final class StreamCheck extends ConnectedCommand {
         if (segment.lossAccepted()) {
             System.err.printf(
                     "the loss of segment %d is accepted, with offsets %d to %d%n",
-                    segment.sequence(), segment.startOffset(), segment.endOffset());
+                    segment.sequence(), segment.startOffset(), segment.endOffset() - 1);
             return;
         }
         if (segment.state().equals("LOST")) {
             problems.add("segment %d is lost, with offsets %d to %d"
-                    .formatted(segment.sequence(), segment.startOffset(), segment.endOffset()));
+                    .formatted(segment.sequence(), segment.startOffset(), segment.endOffset() - 1));
             return;
         }
         if (segment.ledger() < 0) {

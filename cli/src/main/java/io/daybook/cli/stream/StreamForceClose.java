@@ -75,14 +75,6 @@ final class StreamForceClose extends StreamCommand.SingleStreamCommand {
     }
 
     private int acceptLosses(LogStream stream) {
-        if (confirm.isConfirmed()) {
-            StreamInfo after = stream.acceptLosses().join();
-            if (after.segments().stream().noneMatch(StreamInfo.Segment::lossAccepted)) {
-                reportNoLoss();
-            }
-            printStream(after);
-            return ExitCode.OK;
-        }
         StreamInfo info = stream.describe().join();
         List<String> lost = info.segments().stream()
                 .filter(found -> found.state().equals("LOST"))
@@ -90,18 +82,14 @@ final class StreamForceClose extends StreamCommand.SingleStreamCommand {
                         .formatted(found.sequence(), found.startOffset(), found.endOffset() - 1))
                 .toList();
         if (lost.isEmpty()) {
-            reportNoLoss();
-        } else {
-            confirm.proceed("accept the loss of %s of stream %s".formatted(String.join(", ", lost), name()));
+            System.err.printf(
+                    "stream %s has no segment in the state LOST; to abandon an unreadable segment, add --segment SEQ%n",
+                    name());
+        } else if (confirm.proceed("accept the loss of %s of stream %s".formatted(String.join(", ", lost), name()))) {
+            info = stream.acceptLosses().join();
         }
         printStream(info);
         return ExitCode.OK;
-    }
-
-    private void reportNoLoss() {
-        System.err.printf(
-                "stream %s has no segment in the state LOST; to abandon an unreadable segment, add --segment SEQ%n",
-                name());
     }
 
     private int abandon(LogStream stream, long segment) {

@@ -257,6 +257,8 @@ class StreamCommandsTest {
 
         assertThat(run("force-close", "accepted", "--accept-loss", "--yes").text())
                 .contains("LOSS_ACCEPTED");
+        assertThat(run("force-close", "accepted", "--accept-loss", "--yes").err())
+                .contains("add --segment SEQ");
         assertThat(run("force-close", "accepted", "--segment", "3", "--accept-loss", "--yes")
                         .code())
                 .isZero();
@@ -268,7 +270,8 @@ class StreamCommandsTest {
         assertThat(topic.lines()).hasSize(2);
         assertThat(topic.err()).contains("skipped the offsets 1 to 1");
         assertThat(run("cursor", "list", "accepted", "-o", "json").text()).contains("\"behind\":1,");
-        assertThat(run("check", "accepted", "--records").err()).contains("records read: 2", "problems: 0");
+        assertThat(run("check", "accepted", "--records").err())
+                .contains("with offsets 1 to 1", "records read: 2", "problems: 0");
     }
 
     @Test

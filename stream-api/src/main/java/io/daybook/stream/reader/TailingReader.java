@@ -443,10 +443,12 @@ final class TailingReader implements StreamReader, ReadAhead.Listener, MetadataF
             return "; the loss is accepted, so a reader passes it with ReaderOptions.skipping(Gap.Reason.REMOVED), with REMOVED in the gRPC field skip, or with skip=removed over HTTP";
         }
         String quoted = ShellQuoting.quote(name());
-        return segment.state() == SegmentInfo.State.LOST
-                ? "; to let readers pass the loss, run 'daybook stream force-close %s --accept-loss'".formatted(quoted)
-                : "; to abandon the whole segment and let readers pass it, run 'daybook stream force-close %s --segment %d --accept-loss'"
-                        .formatted(quoted, segment.seq());
+        if (segment.state() == SegmentInfo.State.LOST) {
+            return "; to let readers pass the loss, run 'daybook stream force-close %s --accept-loss'"
+                    .formatted(quoted);
+        }
+        return "; %sto abandon the whole segment permanently and let readers pass it, run 'daybook stream force-close %s --segment %d --accept-loss'"
+                .formatted(segment.evicted() ? "put the object back if you can; " : "", quoted, segment.seq());
     }
 
     private boolean isCurrent(SegmentInfo segment) {
