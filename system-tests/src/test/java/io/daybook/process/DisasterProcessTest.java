@@ -13,6 +13,7 @@ import io.daybook.suite.Programs;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -56,6 +57,8 @@ final class DisasterProcessTest {
     /** The acknowledged values of the topic {@code events} by offset. */
     private final NavigableMap<Long, String> acknowledged = new ConcurrentSkipListMap<>();
 
+    private final NavigableMap<Long, Instant> acknowledgedAt = new ConcurrentSkipListMap<>();
+
     private SeaweedFs store;
     private KafkaSandbox sandbox;
     private String metadata;
@@ -97,7 +100,11 @@ final class DisasterProcessTest {
         // From here on, only the maximum exposure closes segments.
         long requested = copiedOffset();
         await(() -> copiedOffset() > requested);
-        long reported = copiedOffset();
+        Instant asked = Instant.now();
+        String status = status();
+        long reported = figure(status, "copiedOffset");
+        // The exposure is rounded down.
+        Instant exposedSince = asked.minusSeconds(figure(status, "exposureSeconds") + 1);
         await(() -> acknowledged.lastKey() > reported);
         destroyCluster();
         loaded.set(false);
@@ -109,6 +116,7 @@ final class DisasterProcessTest {
         daybook("cluster", "resume-gc", "--yes");
         long archivedEnd = endOffset() - (1L << 40);
         assertThat(archivedEnd).isGreaterThanOrEqualTo(reported);
+        assertThat(acknowledgedAt.tailMap(archivedEnd).values()).allMatch(exposedSince::isBefore);
         long afterGap = append("after the disaster");
         assertThat(afterGap).isGreaterThan(acknowledged.lastKey());
         assertContinue(consumeInGroup(archivedEnd - groupOffset + 1), groupOffset, archivedEnd, afterGap);
@@ -155,6 +163,7 @@ final class DisasterProcessTest {
             CompletableFuture<Void> answered = new CompletableFuture<>();
             producer.send(new ProducerRecord<>(EVENTS.topic(), value), (stored, failure) -> {
                 if (failure == null) {
+                    acknowledgedAt.put(stored.offset(), Instant.now());
                     acknowledged.put(stored.offset(), value);
                 }
                 answered.complete(null);
@@ -219,9 +228,15 @@ final class DisasterProcessTest {
     }
 
     private long copiedOffset() {
-        String status =
-                daybook("archive", "status", EVENTS.topic(), "-o", "json").text();
-        return Long.parseLong(status.replaceAll("(?s).*\"copiedOffset\":(\\d+).*", "$1"));
+        return figure(status(), "copiedOffset");
+    }
+
+    private String status() {
+        return daybook("archive", "status", EVENTS.topic(), "-o", "json").text();
+    }
+
+    private static long figure(String json, String name) {
+        return Long.parseLong(json.replaceAll("(?s).*\"" + name + "\":(\\d+).*", "$1"));
     }
 
     private Daybook connect() {

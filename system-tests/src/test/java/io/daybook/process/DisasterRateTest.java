@@ -32,6 +32,10 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.extension.AnnotatedElementContext;
+import org.junit.jupiter.api.extension.ExtensionContext;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.api.io.TempDirFactory;
 
 /** Measures a restore from an archive in a directory, and what a maximum exposure costs. */
 @Tag("benchmark")
@@ -39,6 +43,7 @@ import org.junit.jupiter.api.Timeout;
 class DisasterRateTest extends JanitorBenchmark {
     private static final int STREAMS = NumberProperty.asInt("daybook.streams", 10_000);
     private static final int SEGMENTS = 10;
+    private static final int LINKS_MAX = 10_000;
     private static final int CREATIONS_IN_FLIGHT = 64;
     private static final int BUSY_STREAMS = 100;
     private static final int APPENDS_IN_FLIGHT = 16;
@@ -53,8 +58,18 @@ class DisasterRateTest extends JanitorBenchmark {
         return archive;
     }
 
+    /** Puts the archive below the directory in the property {@code daybook.archive.parent}, if that is set. */
+    static final class ArchiveParent implements TempDirFactory {
+        @Override
+        public Path createTempDirectory(AnnotatedElementContext element, ExtensionContext extension)
+                throws IOException {
+            String parent = System.getProperty("daybook.archive.parent", System.getProperty("java.io.tmpdir"));
+            return Files.createTempDirectory(Path.of(parent), "archive");
+        }
+    }
+
     @Test
-    void comparesRestoreWithCreation() throws Exception {
+    void comparesRestoreWithCreation(@TempDir(factory = ArchiveParent.class) Path archive) throws Exception {
         Path source = startWithArchive();
         daybook.create("model", StreamConfig.DEFAULT.withArchive(ArchivePolicy.ON));
         StreamId model = daybook.describe("model").id();
@@ -64,7 +79,6 @@ class DisasterRateTest extends JanitorBenchmark {
             }
         }
         run("archive", "run", "--metadata", metadata);
-        Path archive = directory.resolve("large");
         copyTree(source, archive);
         Map<String, byte[]> objects = readTree(source.resolve(ArchiveFormat.streamPrefix(model)));
 
@@ -84,12 +98,17 @@ class DisasterRateTest extends JanitorBenchmark {
         System.out.printf("ten times the streams: restore %.1f s (ratio %.1f)%n", large, large / restore);
     }
 
-    /** The copies keep their data objects, which a restore does not read. */
+    /** A restore does not read the data objects, so the clones share them as hard links. */
     private static void addClones(Path archive, Map<String, byte[]> model, int from, int to) throws IOException {
+        Map<String, Path> shared = new TreeMap<>();
         for (int number = from; number < to; number++) {
             StreamId id = new StreamId(new SplittableRandom(number).nextLong(1, Long.MAX_VALUE));
+            if (number % LINKS_MAX == 0) {
+                shared.clear();
+            }
             for (Map.Entry<String, byte[]> object : model.entrySet()) {
                 String name = object.getKey();
+                Path file = archive.resolve(ArchiveFormat.streamPrefix(id) + name);
                 byte[] content = object.getValue();
                 if (name.equals("info")) {
                     ArchiveStreamInfo.Builder info =
@@ -101,8 +120,12 @@ class DisasterRateTest extends JanitorBenchmark {
                             ArchiveFormat.encode(ArchiveFormat.decode(name, content, ArchiveIndex.parser()).toBuilder()
                                     .setStreamId(id.value())
                                     .build());
+                } else if (shared.putIfAbsent(name, file) instanceof Path original) {
+                    Files.createDirectories(file.getParent());
+                    Files.createLink(file, original);
+                    continue;
                 }
-                write(archive.resolve(ArchiveFormat.streamPrefix(id) + name), content);
+                write(file, content);
             }
         }
     }
