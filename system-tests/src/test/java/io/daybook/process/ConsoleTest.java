@@ -609,6 +609,11 @@ class ConsoleTest {
             awaitTexts(
                     VALUES, shown -> shown.size() == end + 1 && shown.getFirst().equals("after"));
             awaitTexts("a.word.warning", "loss accepted");
+            assertThat(list(browser.executeScript(
+                            "return performance.getEntriesByType('resource').map(each => each.name)")))
+                    .as("a search through the lost offsets takes dozens of requests")
+                    .filteredOn(url -> url.toString().matches(".*/damaged/records.*minOffset.*"))
+                    .hasSizeBetween(1, 10);
             daybook.delete("damaged");
         }
     }

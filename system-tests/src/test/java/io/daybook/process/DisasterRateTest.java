@@ -51,8 +51,8 @@ class DisasterRateTest extends JanitorBenchmark {
 
     private int clusters;
 
-    private Path startWithArchive() throws IOException {
-        start(UNLIMITED);
+    private Path startWithArchive(String copyRate) throws IOException {
+        start(copyRate);
         Path archive = directory.resolve("archive");
         run("archive", "init", archive.toString(), "--metadata", metadata);
         return archive;
@@ -70,7 +70,7 @@ class DisasterRateTest extends JanitorBenchmark {
 
     @Test
     void comparesRestoreWithCreation(@TempDir(factory = ArchiveParent.class) Path archive) throws Exception {
-        Path source = startWithArchive();
+        Path source = startWithArchive(UNLIMITED);
         daybook.create("model", StreamConfig.DEFAULT.withArchive(ArchivePolicy.ON));
         StreamId model = daybook.describe("model").id();
         for (int i = 0; i < SEGMENTS; i++) {
@@ -184,7 +184,17 @@ class DisasterRateTest extends JanitorBenchmark {
     /** Without a maximum, no segment closes during a measurement, so the ratio includes the cost of copying. */
     @Test
     void comparesAppendsWithAndWithoutAMaximumExposure() throws Exception {
-        startWithArchive();
+        compareAppends(UNLIMITED);
+    }
+
+    /** Every record is copied sooner or later anyway. At the lowest rate, the ratio shows only the cost of segments. */
+    @Test
+    void measuresTheCostOfClosingSegments() throws Exception {
+        compareAppends("64KiB");
+    }
+
+    private void compareAppends(String copyRate) throws IOException {
+        startWithArchive(copyRate);
         appendRate("warm-up", ArchivePolicy.ON.withExposureMax(EXPOSURE));
         for (int round = 0; round < ROUNDS; round++) {
             double unbounded = appendRate("unbounded-" + round, ArchivePolicy.ON);
@@ -211,7 +221,11 @@ class DisasterRateTest extends JanitorBenchmark {
                         Stream.generate(() -> load.start(writer.async())).limit(APPENDS_IN_FLIGHT))
                 .toList()
                 .forEach(CompletableFuture::join);
-        assertThat(daybook.describe(names.getFirst()).archive().copiedBytes() > 0)
+        assertThat(daybook.describe(names.getFirst())
+                        .segments()
+                        .getFirst()
+                        .state()
+                        .equals("CLOSED"))
                 .isEqualTo(policy.exposureMax() != null);
         // Truncated first, so that the janitor has nothing to copy during the next measurement.
         writers.forEach(writer -> writer.truncate(writer.committedTail()));

@@ -123,9 +123,13 @@ public final class ArchiveRestore {
                                 .thenCompose(done -> options.dryRun() ? loop.<Void>completed(null) : claim(restore))
                                 .thenCompose(
                                         done -> ArchiveRestorePlan.read(archive, restore, options.backup(), reporter)))
-                .thenCompose(plan -> options.acceptDataLoss() && isOvertaken(restore, plan)
+                .thenCompose(plan -> isAccepted(plan, options) && isOvertaken(restore, plan)
                         ? run(following(plan.newestGeneration(), restore), options)
                         : apply(plan, restore, options));
+    }
+
+    private static boolean isAccepted(ArchiveRestorePlan plan, ArchiveRestoreOptions options) {
+        return plan.problems().isEmpty() || options.acceptDataLoss();
     }
 
     /**
@@ -149,8 +153,10 @@ public final class ArchiveRestore {
     }
 
     private static boolean isRepetition(ArchiveRestoreRecord earlier, ArchiveRestoreOptions options) {
+        // A backup can still add its streams to a restore that began without one.
+        boolean addsBackup = earlier.getPhase() == Phase.FILLING && earlier.getBackupStartedMs() == 0;
         return earlier.getMode() == options.mode()
-                && earlier.getBackupStartedMs() == options.backupStartedMillis()
+                && (addsBackup || earlier.getBackupStartedMs() == options.backupStartedMillis())
                 && earlier.getLocation().getUri().equals(options.uri());
     }
 
@@ -193,7 +199,7 @@ public final class ArchiveRestore {
         return switch (restore.getMode()) {
             case MOVE -> "--no-gap";
             case REHEARSAL -> "--read-only";
-            default -> "without a backup, --no-gap and --read-only";
+            default -> "without --no-gap or --read-only";
         };
     }
 
@@ -294,7 +300,7 @@ public final class ArchiveRestore {
     private Promise<ArchiveRestoreReport> apply(
             ArchiveRestorePlan plan, ArchiveRestoreRecord restore, ArchiveRestoreOptions options) {
         checkFinal(plan.whyNotFinal());
-        if (!plan.problems().isEmpty() && !options.acceptDataLoss()) {
+        if (!isAccepted(plan, options)) {
             return loop.completed(ArchiveRestoreReport.of(Outcome.INCOMPLETE, plan));
         }
         if (options.dryRun()) {

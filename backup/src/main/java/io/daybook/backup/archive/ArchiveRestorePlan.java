@@ -37,6 +37,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class ArchiveRestorePlan {
     private static final int PARALLELISM = 32;
+    private static final String TAKEN_OVER =
+            "another cluster has taken the archive over since its final mark, and may have appended records";
 
     private final Archive archive;
     private final ArchiveRestoreRecord restore;
@@ -257,6 +259,9 @@ final class ArchiveRestorePlan {
         if (restore.getMode() != Mode.MOVE) {
             return null;
         }
+        if (newestGeneration >= StreamConversion.generationNumber(restore)) {
+            return TAKEN_OVER;
+        }
         String ofNamespace = whyNotFinal(namespace, restore);
         return ofNamespace != null || unmarked.isEmpty()
                 ? ofNamespace
@@ -270,9 +275,7 @@ final class ArchiveRestorePlan {
             return "the archive has no final mark";
         }
         long marked = ArchiveFormat.generationNumber(mark.substring(0, Math.max(0, mark.indexOf('/'))));
-        return marked == StreamConversion.generationNumber(restore) - 1
-                ? null
-                : "another cluster has taken the archive over since its final mark, and may have appended records";
+        return marked == StreamConversion.generationNumber(restore) - 1 ? null : TAKEN_OVER;
     }
 
     /** Returns the highest number of a generation that has written an object of a stream. */

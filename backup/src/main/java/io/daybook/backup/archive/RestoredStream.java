@@ -40,10 +40,10 @@ record RestoredStream(
 
     /** Returns this stream with the settings of another partition of its topic. */
     RestoredStream configuredLike(RestoredStream sibling) {
-        StreamRecord.Builder next = withSettingsOf(
-                StreamMetadataFormat.parse(sibling.stored.toByteArray()),
-                StreamMetadataFormat.parse(stored.toByteArray()));
-        next.getConfigBuilder().clearInitialOffset();
+        StreamRecord model = StreamMetadataFormat.parse(sibling.stored.toByteArray());
+        StreamRecord.Builder next = withFeaturesOf(model, StreamMetadataFormat.parse(stored.toByteArray()))
+                .setCreatedMs(model.getCreatedMs())
+                .setConfig(model.getConfig().toBuilder().clearInitialOffset());
         return new RestoredStream(
                 id,
                 name,
@@ -55,12 +55,10 @@ record RestoredStream(
                 highestLedger);
     }
 
-    /** Returns {@code stream} with the configuration and the time of creation of {@code model}, and the features of both. */
-    static StreamRecord.Builder withSettingsOf(StreamRecord model, StreamRecord stream) {
+    /** Returns {@code stream} with the features of {@code model} in addition to its own. */
+    static StreamRecord.Builder withFeaturesOf(StreamRecord model, StreamRecord stream) {
         return stream.toBuilder()
                 .setFormat(Math.max(stream.getFormat(), model.getFormat()))
-                .setCreatedMs(model.getCreatedMs())
-                .setConfig(model.getConfig())
                 .addAllFeatures(model.getFeaturesList().stream()
                         .filter(feature -> !stream.getFeaturesList().contains(feature))
                         .toList());

@@ -84,10 +84,7 @@ final class StreamConversion {
         boolean described = chain.description().problem() == null;
         if (!described && backup != null && inBackup != null) {
             // The assumed features stay, because the stream may have been compacted since the backup.
-            info = RestoredStream.withSettingsOf(inBackup, info)
-                    .setName(inBackup.getName())
-                    .setTopic(inBackup.getTopic())
-                    .build();
+            info = RestoredStream.withFeaturesOf(info, inBackup).build();
             cursors = backup.cursors().getOrDefault(archived.id(), Map.of());
             described = true;
         }

@@ -11,6 +11,8 @@ import java.time.Duration;
 import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.OptionalLong;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -24,8 +26,20 @@ import org.slf4j.LoggerFactory;
 final class ExposureScan {
     private static final Logger LOG = LoggerFactory.getLogger(ExposureScan.class);
 
-    /** The oldest record of a stream that is not in the archive. */
-    record Oldest(long offset, long millis) {}
+    /**
+     * The oldest record of a stream that is not in the archive.
+     *
+     * @param exact false if the record is unreadable, and {@code millis} is only when a scan first noticed it
+     * @param bytes the size of the stream's uncopied segments
+     * @param limit the stream's maximum exposure
+     */
+    record Oldest(
+            String stream,
+            long offset,
+            long millis,
+            boolean exact,
+            long bytes,
+            @Nullable Duration limit) {}
 
     /**
      * @param ageMillis the highest age in any stream
@@ -48,7 +62,6 @@ final class ExposureScan {
         this.loop = loop;
     }
 
-    /** A record that cannot be read counts from now, so that a stream whose bookies are down still raises the alert. */
     Promise<Void> add(LogStream stream, StreamSummary summary) {
         StreamInfo info = summary.info();
         ArchiveStatus status = info.archive();
@@ -56,26 +69,46 @@ final class ExposureScan {
             return loop.completed(null);
         }
         long offset = status.copiedOffset();
-        bytes += Math.max(0, summary.bytes() - status.copiedBytes());
-        Oldest known = previous.oldest().get(info.id());
-        Promise<OptionalLong> millis = known != null && known.offset() == offset
+        Oldest earlier = previous.oldest().get(info.id());
+        Oldest known = earlier != null && earlier.offset() == offset ? earlier : null;
+        long estimate = known == null ? loop.clock().millis() : known.millis();
+        Promise<OptionalLong> millis = known != null && known.exact()
                 ? loop.completed(OptionalLong.of(known.millis()))
-                : loop.<OptionalLong>adopt(StreamSummary.readTimestamp(stream, offset))
-                        .recover(StreamException.class, failure -> {
-                            LOG.debug(
-                                    "cannot read offset {} of stream {}: {}", offset, info.id(), failure.getMessage());
-                            return OptionalLong.empty();
-                        });
-        return millis.thenAccept(
-                found -> add(info, new Oldest(offset, found.orElse(loop.clock().millis()))));
+                : readTimestamp(stream, offset);
+        return millis.thenAccept(found -> add(
+                info.id(),
+                new Oldest(
+                        stream.name(),
+                        offset,
+                        found.orElse(estimate),
+                        found.isPresent(),
+                        Math.max(0, summary.bytes() - status.copiedBytes()),
+                        info.config().archive().exposureMax())));
     }
 
-    private void add(StreamInfo info, Oldest record) {
-        oldest.put(info.id(), record);
+    private Promise<OptionalLong> readTimestamp(LogStream stream, long offset) {
+        return loop.<OptionalLong>adopt(StreamSummary.readTimestamp(stream, offset))
+                .recover(StreamException.class, failure -> {
+                    LOG.debug("cannot read offset {} of stream {}: {}", offset, stream.name(), failure.getMessage());
+                    return OptionalLong.empty();
+                });
+    }
+
+    /** Counts streams that could not be described as before, so that the alert outlasts an outage of their bookies. */
+    void keep(Set<String> failed) {
+        previous.oldest().forEach((id, record) -> {
+            if (failed.contains(record.stream()) && !oldest.containsKey(id)) {
+                add(id, record);
+            }
+        });
+    }
+
+    private void add(StreamId stream, Oldest record) {
+        oldest.put(stream, record);
         long age = loop.clock().millis() - record.millis();
         ageMillis = Math.max(ageMillis, age);
-        Duration limit = info.config().archive().exposureMax();
-        exceeded += limit != null && age > limit.toMillis() ? 1 : 0;
+        bytes += record.bytes();
+        exceeded += record.limit() != null && age > record.limit().toMillis() ? 1 : 0;
     }
 
     Result result() {

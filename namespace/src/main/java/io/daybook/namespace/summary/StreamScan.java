@@ -165,6 +165,7 @@ final class StreamScan {
         previous.consumers().stream()
                 .filter(each -> failed.contains(each.stream().name()))
                 .forEach(this::add);
+        exposure.keep(failed);
         applyLimits();
     }
 

@@ -41,6 +41,7 @@ import io.daybook.stream.StreamId;
 import io.daybook.stream.StreamInfo;
 import io.daybook.stream.StreamReader;
 import io.daybook.stream.StreamWriter;
+import io.daybook.stream.WriterOptions;
 import io.daybook.stream.archive.ArchiveFormat;
 import io.daybook.stream.metadata.AppendBlocks;
 import io.daybook.stream.metadata.SegmentInfo;
@@ -262,6 +263,7 @@ final class DisasterTest {
     void aBackupReplacesAMissingInfo() throws IOException {
         LogStream stream = create("s", 2);
         world.await(stream.moveCursor("c", 1, true, true));
+        world.await(stream.seal(WriterOptions.DEFAULT));
         tool.run();
         BackedUpNamespace backup = backUp();
         NewCluster next = new NewCluster(cluster);
@@ -270,6 +272,9 @@ final class DisasterTest {
         next.restore(new ArchiveRestoreOptions(SimArchive.URI, Mode.DISASTER, false, true, backup));
 
         LogStream restored = next.world().await(next.namespace().open("s"));
+        assertThat(next.world().await(restored.describe()))
+                .returns(true, StreamInfo::sealed)
+                .returns(2L, StreamInfo::tail);
         assertThat(next.world().await(restored.describe()).config())
                 .isEqualTo(world.await(stream.describe()).config());
         assertThat(next.world().await(restored.cursors())).singleElement().returns(1L, cursor -> cursor.offset());
@@ -353,6 +358,22 @@ final class DisasterTest {
         append(world, old, "s");
         assertThatThrownBy(() -> new NewCluster(cluster).restore(Mode.MOVE, false))
                 .hasMessageContaining("no final mark");
+    }
+
+    @Test
+    void refusesAMoveIfOnlyACopyShowsALaterGeneration() {
+        create("s", 1);
+        tool.runFinal();
+        NewCluster second = new NewCluster(cluster);
+        second.restore(Mode.MOVE, false);
+        second.resumeCollection();
+        append(second, "s");
+        new MoveTool(second.cluster(), GroupSource.NONE).run();
+        NewCluster third = new NewCluster(second.cluster());
+        third.store().remove(third.store().keys(ArchiveFormat.GENERATIONS).getLast());
+        store.keys("").forEach(key -> third.store().write(key, store.read(key)));
+
+        assertThatThrownBy(() -> third.restore(Mode.MOVE, true)).hasMessageContaining("another cluster has taken");
     }
 
     @Test

@@ -71,6 +71,19 @@ final class ExposureTest extends ArchiveFixture {
     }
 
     @Test
+    void keepsCountingAStreamWhoseOpenSegmentIsUnreachable() {
+        start(ArchivePolicy.ON.withExposureMax(LIMIT));
+        append(world.await(namespace.openWriter("s")), 0, 1);
+        world.sim.runFor(Duration.ofSeconds(8));
+        assertThat(gauge("bytes")).isPositive();
+
+        world.ledgers.cutOff(any -> true);
+        run(3);
+
+        assertThat(gauge("exceeded.streams")).isOne();
+    }
+
+    @Test
     void doesNotCountAReplacementWhoseRecordsAreInOlderCopies() {
         start(ArchivePolicy.ON);
         segments(3);
