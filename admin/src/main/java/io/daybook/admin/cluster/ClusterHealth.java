@@ -94,12 +94,12 @@ final class ClusterHealth {
     private void checkRestore(@Nullable List<Versioned<RestoreReport>> reports) {
         if (reports != null) {
             String sentence =
-                    "The metadata was restored from a backup, so garbage collection is stopped. Ledger copies that the metadata does not account for: %d."
+                    "The metadata was restored from a backup or an archive, so garbage collection is stopped. Ledger copies that the metadata does not account for: %d."
                             .formatted(reports.stream()
                                     .mapToLong(report -> report.value().count())
                                     .sum());
             String advice =
-                    "Finish 'daybook cluster restore' if you have not; after a restore of ZooKeeper's own files, streams are unavailable until you run it with --in-place. Salvage what you need, then run 'daybook cluster resume-gc'. To list the ledgers:";
+                    "After 'daybook archive restore', only resume-gc is left. Otherwise finish 'daybook cluster restore' if you have not; after a restore of ZooKeeper's own files, streams are unavailable until you run it with --in-place. Salvage what you need, then run 'daybook cluster resume-gc'. To list the ledgers:";
             findings.add(Finding.of(CRITICAL, "metadata-restored", sentence)
                     .withAdvice(advice, "daybook cluster restore-report"));
         }

@@ -264,9 +264,10 @@ public final class ArchiveRestore {
 
     private static void checkFinal(@Nullable String whyNot) {
         if (whyNot != null) {
+            // With the program's name, the command would be completed with the address of this cluster.
             throw new BackupException(
                     Kind.REFUSED,
-                    "--no-gap could give one offset to two records, because %s; run 'daybook archive run --final' in the old cluster, finish any copy of the archive, or omit --no-gap"
+                    "--no-gap could give one offset to two records, because %s; run 'archive run --final' in the old cluster, finish any copy of the archive, or omit --no-gap"
                             .formatted(whyNot));
         }
     }

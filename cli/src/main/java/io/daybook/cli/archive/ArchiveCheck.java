@@ -218,7 +218,7 @@ final class ArchiveCheck extends ConnectedCommand {
             Connection connection, ArchiveSession session, StreamMetadata stream, SegmentInfo segment) {
         if (segment.evicted()
                 || Connection.joinUnlessDeleted(connection.ledgers().metadata(segment.ledger())) == null) {
-            return "the segment has no ledger, so put the objects back, or accept the loss with 'daybook stream force-close %s --segment %d'"
+            return "the segment has no ledger, so put the objects back, or accept the loss with 'daybook stream force-close %s --segment %d --accept-loss'"
                     .formatted(ShellQuoting.quote(stream.name()), segment.seq());
         }
         if (!stream.config().archive().enabled()) {

@@ -98,7 +98,7 @@ final class ArchiveStatusCommand extends ConnectedCommand {
         }
         if (overview.restoring()) {
             System.err.println(
-                    "warning: archiving is paused until the metadata is known to be current; see 'daybook cluster restore-report'");
+                    "warning: archiving is paused after a restore, until 'daybook cluster resume-gc'; a rehearsal never archives");
         }
     }
 }

@@ -447,7 +447,7 @@ public final class LedgerCommand extends CommandGroup {
             if (segment.copy() != null) {
                 return "; the stream still lists it, and its readers use the copy in the archive instead";
             }
-            return "; the stream still lists it, so accept the loss with 'daybook stream force-close %s --segment %d'"
+            return "; the stream still lists it, so accept the loss with 'daybook stream force-close %s --segment %d --accept-loss'"
                     .formatted(ShellQuoting.quote(usage.stream()), segment.seq());
         }
     }
