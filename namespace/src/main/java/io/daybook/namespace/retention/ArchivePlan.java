@@ -249,7 +249,10 @@ record ArchivePlan(
                 && state().getProgressDigest() != progressDigest();
     }
 
-    /** Includes the retention and the compaction, because a restore of outdated ones could delete records. */
+    /**
+     * Includes the retention and the compaction, because a restore of outdated ones could delete records, and the names
+     * of the cursors, because a consumer without its cursor could skip records.
+     */
     private long progressDigest() {
         StreamSettings settings = stream.stored().getConfig();
         ArchiveStreamInfo.Builder urgent = progressPart().toBuilder();
@@ -257,6 +260,7 @@ record ArchivePlan(
         if (settings.hasCompaction()) {
             urgent.getStreamBuilder().getConfigBuilder().setCompaction(settings.getCompaction());
         }
+        cursors.keySet().forEach(name -> urgent.putCursors(name, CursorRecord.getDefaultInstance()));
         return digest(urgent.build());
     }
 

@@ -28,6 +28,8 @@ import io.daybook.stream.AppendOptions;
 import io.daybook.stream.AppendResult;
 import io.daybook.stream.ArchivePolicy;
 import io.daybook.stream.Codec;
+import io.daybook.stream.CursorInfo;
+import io.daybook.stream.CursorOptions;
 import io.daybook.stream.Gap;
 import io.daybook.stream.LogRecord;
 import io.daybook.stream.LogStream;
@@ -202,6 +204,29 @@ final class DisasterTest {
 
         assertThat(next.world().await(next.namespace().describe("s")).config().retention())
                 .isEqualTo(longer);
+    }
+
+    @Test
+    void archivesTheNewCursorsOfAQuietStreamImmediately() {
+        LogStream stream = create("s", 2);
+        tool.run();
+        world.runFor(Duration.ofMinutes(2));
+        world.await(stream.moveCursor("moved", 1, true, true));
+        world.runFor(Duration.ofMinutes(1));
+        assertThat(restoredCursors()).containsExactly("moved");
+
+        world.await(
+                world.await(stream.openCursor("opened", CursorOptions.DEFAULT)).release());
+        world.runFor(Duration.ofMinutes(1));
+        assertThat(restoredCursors()).containsExactly("moved", "opened");
+    }
+
+    private List<String> restoredCursors() {
+        NewCluster next = new NewCluster(cluster);
+        next.restore(Mode.DISASTER, false);
+        return next.world().await(next.world().await(next.namespace().open("s")).cursors()).stream()
+                .map(CursorInfo::name)
+                .toList();
     }
 
     @Test
