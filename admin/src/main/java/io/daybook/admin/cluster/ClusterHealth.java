@@ -99,7 +99,7 @@ final class ClusterHealth {
                                     .mapToLong(report -> report.value().count())
                                     .sum());
             String advice =
-                    "After 'daybook archive restore', only resume-gc is left. Otherwise finish 'daybook cluster restore' if you have not; after a restore of ZooKeeper's own files, streams are unavailable until you run it with --in-place. Salvage what you need, then run 'daybook cluster resume-gc'. To list the ledgers:";
+                    "After a restore from the archive, only resume-gc is left. Otherwise finish 'daybook cluster restore' if you have not; after a restore of ZooKeeper's own files, streams are unavailable until you run it with --in-place. Salvage what you need, then run 'daybook cluster resume-gc'. To list the ledgers:";
             findings.add(Finding.of(CRITICAL, "metadata-restored", sentence)
                     .withAdvice(advice, "daybook cluster restore-report"));
         }
