@@ -18,9 +18,9 @@ return (async () => {
   globalThis.fetch = async (path) => {
     const url = new URL(path, "http://localhost");
     const [index, from, limit] = ["id", "from", "limit"].map((name) => Number(url.searchParams.get(name)));
-    const { head = 0, tail, down } = partitions[index];
+    const { head = 0, tail, down, ledgers = [] } = partitions[index];
     requests++;
-    if (!url.pathname.endsWith("/records")) return { ok: true, text: async () => JSON.stringify({ head, tail }) };
+    if (!url.pathname.endsWith("/records")) return { ok: true, text: async () => JSON.stringify({ head, tail, ledgers }) };
     if (down || from < head) return { ok: false, json: async () => ({ detail: "unreadable" }) };
     const length = Math.min(limit, Math.ceil((4 << 20) / text.length));
     const offsets = survivors?.filter((offset) => offset >= from).slice(0, length) ?? Array.from({ length }, (unused, i) => from + i);
@@ -87,6 +87,15 @@ return (async () => {
   check("pages a stream forward over holes", eachOnce([...(await shown()), ...(await rest("newer"))], 300));
   check("pages a stream backward over holes", eachOnce(await rest("older"), 300));
   check("crosses long holes with few requests", requests < 1000);
+
+  const lost = { state: "LOSS_ACCEPTED", from: 80, to: 80 + 2 ** 40 };
+  partitions = [{ tail: lost.to + 70, ledgers: [lost] }];
+  survivors = Array.from({ length: 150 }, (unused, i) => (i < lost.from ? i : i + 2 ** 40));
+  browser = new RecordBrowser({ name: "t", id: "0" }, String(lost.to + 70), () => {});
+  await shown();
+  requests = 0;
+  check("pages a stream backward over an accepted loss", eachOnce(await rest("older"), 150));
+  check("crosses an accepted loss in one step", requests < 20);
   survivors = undefined;
 
   text = "x".repeat(1 << 20);
