@@ -54,7 +54,7 @@ final class DutyHealth {
                         "daybook stream compact " + stream)
                 : finding.withAdvice(
                         START_BOOKIES
-                                + " Give a lost segment up with 'daybook stream force-close NAME --segment SEQ'. The janitor retries within a minute. To find such a segment:",
+                                + " Give a lost segment up with 'daybook stream force-close NAME --segment SEQ --accept-loss'. The janitor retries within a minute. To find such a segment:",
                         "daybook stream check " + stream);
     }
 

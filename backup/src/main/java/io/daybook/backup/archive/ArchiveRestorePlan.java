@@ -37,6 +37,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class ArchiveRestorePlan {
     private static final int PARALLELISM = 32;
+    private static final int NAMES_SHOWN = 20;
     private static final String TAKEN_OVER =
             "another cluster has taken the archive over since its final mark, and may have appended records";
 
@@ -179,7 +180,7 @@ final class ArchiveRestorePlan {
         }
         boolean backupIsNewer = backup.startedMillis() > namespace.getWrittenMs();
         Set<Long> listed = new HashSet<>(namespace.getStreamIdsList());
-        int unarchived = 0;
+        SortedSet<String> unarchived = new TreeSet<>();
         for (Map.Entry<StreamId, StreamRecord> each : backup.streams().entrySet()) {
             StreamId id = each.getKey();
             if (each.getValue().getState() == StreamState.DELETING) {
@@ -196,15 +197,15 @@ final class ArchiveRestorePlan {
                 }
                 reportMissing(id);
             }
-            unarchived++;
+            unarchived.add(each.getValue().getName());
             streams.put(
                     id,
                     StreamConversion.ofEmpty(
                             each.getValue(), backup.cursors().getOrDefault(id, Map.of()), restore, nowMillis));
         }
-        if (unarchived > 0) {
-            warnings.add("%d streams of the backup are not in the archive, and have lost all their records"
-                    .formatted(unarchived));
+        if (!unarchived.isEmpty()) {
+            warnings.add("%d streams of the backup are not in the archive, and have lost all their records: %s"
+                    .formatted(unarchived.size(), firstNames(unarchived)));
         }
         ArchiveNamespace.Builder merged =
                 namespace.toBuilder().addAllRevocations(backup.access().getRevocationsList());
@@ -249,8 +250,17 @@ final class ArchiveRestorePlan {
         }
         if (!dropped.isEmpty()) {
             warnings.add("Kafka groups lose their offsets in topics that are not restored under their names: "
-                    + dropped.stream().limit(20).collect(Collectors.joining(", ")));
+                    + firstNames(dropped));
         }
+    }
+
+    private static String firstNames(SortedSet<String> names) {
+        return names.stream()
+                .limit(NAMES_SHOWN)
+                .collect(Collectors.joining(
+                        ", ",
+                        "",
+                        names.size() > NAMES_SHOWN ? " and %d more".formatted(names.size() - NAMES_SHOWN) : ""));
     }
 
     /** Returns why the streams cannot continue at their archived ends, or null if they can or need not. */

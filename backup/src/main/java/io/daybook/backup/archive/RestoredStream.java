@@ -14,6 +14,7 @@ import java.util.Map;
  * A stream that a restore is about to create. Its metadata is serialized, because the plan of a large namespace would
  * not fit into the heap otherwise.
  *
+ * @param described whether an {@code info} or a backup has supplied the stream's name and settings
  * @param stored a {@link StreamRecord} with all segments, whose name and topic do not count
  * @param archivedEnd the offset after the archived records, beyond which no consumer may start
  * @param highestLedger the highest ledger id that a segment or a copy has
@@ -22,6 +23,7 @@ record RestoredStream(
         StreamId id,
         String name,
         long createdMillis,
+        boolean described,
         TopicSettings topic,
         ByteString stored,
         Map<String, CursorRecord> cursors,
@@ -30,12 +32,8 @@ record RestoredStream(
 
     /** Returns this stream with another name, or another place in a topic. */
     RestoredStream named(String nextName, TopicSettings nextTopic) {
-        return new RestoredStream(id, nextName, createdMillis, nextTopic, stored, cursors, archivedEnd, highestLedger);
-    }
-
-    /** Returns whether the stream's settings are known. Without an {@code info}, it has no time of creation. */
-    boolean isDescribed() {
-        return createdMillis != 0;
+        return new RestoredStream(
+                id, nextName, createdMillis, described, nextTopic, stored, cursors, archivedEnd, highestLedger);
     }
 
     /** Returns this stream with the settings of another partition of its topic. */
@@ -48,6 +46,7 @@ record RestoredStream(
                 id,
                 name,
                 sibling.createdMillis,
+                sibling.described,
                 sibling.topic,
                 next.build().toByteString(),
                 cursors,

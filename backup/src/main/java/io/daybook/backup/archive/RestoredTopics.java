@@ -98,7 +98,7 @@ final class RestoredTopics {
     /** Returns the partition that gives a topic its name and settings. */
     private static RestoredStream model(SortedMap<Integer, RestoredStream> found) {
         return found.values().stream()
-                .filter(RestoredStream::isDescribed)
+                .filter(RestoredStream::described)
                 .findFirst()
                 .orElse(found.firstEntry().getValue());
     }
@@ -123,7 +123,7 @@ final class RestoredTopics {
                         ? topicId.value()
                         : index <= listed.size() ? listed.get(index - 1) : ProducerSequence.idOf(topicId + " " + index);
                 stream = emptyLike(model, id);
-            } else if (!stream.isDescribed()) {
+            } else if (!stream.described()) {
                 onWarning.accept("stream %s is partition %d of topic %s, and takes the settings of %s"
                         .formatted(stream.id(), index, topic, model.name()));
                 stream = stream.configuredLike(model);

@@ -38,13 +38,15 @@ import org.jspecify.annotations.Nullable;
  * instance converts one stream.
  */
 final class StreamConversion {
+    private final boolean described;
     private final ArchiveRestoreRecord restore;
     private final long nowMillis;
     private final StreamRecord.Builder stream;
     private long highestLedger;
 
     /** @param old the stream's last known metadata, of which the segments are ignored */
-    private StreamConversion(StreamRecord old, ArchiveRestoreRecord restore, long nowMillis) {
+    private StreamConversion(StreamRecord old, boolean described, ArchiveRestoreRecord restore, long nowMillis) {
+        this.described = described;
         this.restore = restore;
         this.nowMillis = nowMillis;
         this.stream = StreamRecord.newBuilder()
@@ -93,6 +95,7 @@ final class StreamConversion {
                         .setHead(archived.head())
                         .setTail(archived.stored().getTail())
                         .build(),
+                described,
                 restore,
                 nowMillis);
         conversion.addSegments(chain);
@@ -113,7 +116,7 @@ final class StreamConversion {
     /** Converts a stream that has no objects, and so has lost all its records. */
     static RestoredStream ofEmpty(
             StreamRecord old, Map<String, CursorRecord> cursors, ArchiveRestoreRecord restore, long nowMillis) {
-        return new StreamConversion(old, restore, nowMillis)
+        return new StreamConversion(old, true, restore, nowMillis)
                 .finish(old.getHead(), old.getTail().getNextOffset(), 1, cursors);
     }
 
@@ -274,6 +277,7 @@ final class StreamConversion {
                 new StreamId(stream.getStreamId()),
                 stream.getName(),
                 stream.getCreatedMs(),
+                described,
                 stream.getTopic(),
                 metadata.stored().toByteString(),
                 Map.copyOf(moved),

@@ -137,7 +137,7 @@ public final class RestoreFromArchive {
                     "Repeat recent changes of retention and compaction, because older settings could delete records.");
             steps.add(readers);
             steps.add(
-                    "Check the offsets with 'daybook group describe NAME' and 'daybook stream cursor list NAME'. A consumer that began in the last minute before the loss may have none, and then starts as a new one does.");
+                    "Check the offsets with 'daybook group describe NAME' and 'daybook stream cursor list NAME'. A consumer that began shortly before the loss may have none, and then starts as a new one does.");
             steps.add(
                     "Delete the local state of Kafka Streams applications, and of other programs that have processed lost records.");
             steps.add("Let applications raise their fencing tokens, because the latest ones may be lost.");

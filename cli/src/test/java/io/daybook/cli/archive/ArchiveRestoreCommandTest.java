@@ -129,7 +129,7 @@ final class ArchiveRestoreCommandTest {
                 .assertFailed(ExitCode.USAGE, "--load-only");
 
         assertThat(ok(next, "cluster restore --bookies-lost --yes " + backup).err())
-                .contains("1 streams of the backup are not in the archive");
+                .contains("1 streams of the backup are not in the archive, and have lost all their records: local");
 
         assertThat(append(next, "local")).isEqualTo(1 + GAP);
         assertThat(append(next, "orders")).isEqualTo(3 + GAP);

@@ -81,7 +81,7 @@ public final class NameRelease {
                                     && NameWithdrawal.isOwnedByProxy(latest.value())) {
                                 throw new StreamException.Unavailable(
                                         Outcome.NOT_APPLIED,
-                                        "stream %s keeps its name, because the proxy that owns it could not be fenced: %s; retry, or use 'daybook stream force-close NAME --segment SEQ' if its bookies are lost"
+                                        "stream %s keeps its name, because the proxy that owns it could not be fenced: %s; retry, or use 'daybook stream force-close NAME --segment SEQ --accept-loss' if its bookies are lost"
                                                 .formatted(stream.name(), failure.getMessage()),
                                         failure);
                             }

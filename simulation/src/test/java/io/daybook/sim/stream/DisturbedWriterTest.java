@@ -127,7 +127,7 @@ class DisturbedWriterTest {
 
         assertThat(writer.closed()).isDone();
         assertThatThrownBy(() -> world.await(writer.closed()))
-                .hasMessageContaining("force-close s --segment 1")
+                .hasMessageContaining("force-close s --segment 1 --accept-loss")
                 .hasMessageNotContaining("cluster restore");
         world.await(namespace.forceClose("s", 1));
         world.await(world.await(world.process("b").openWriter("s")).append(LogRecord.of("x")));

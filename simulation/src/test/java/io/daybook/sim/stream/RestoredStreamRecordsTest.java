@@ -35,7 +35,7 @@ final class RestoredStreamRecordsTest {
         }
 
         assertThat(catchThrowable(() -> world.await(namespace.openWriter("s"))))
-                .hasMessageContaining("daybook stream force-close s --segment 1");
+                .hasMessageContaining("daybook stream force-close s --segment 1 --accept-loss");
 
         world.await(namespace.forceClose("s", 1));
         StreamWriter next = world.await(namespace.openWriter("s"));

@@ -105,7 +105,7 @@ final class UnreadableSegmentEndTest {
             loseBeforeEnd(distance);
         }
 
-        assertThatThrownBy(this::open).hasMessageContaining("force-close s --segment 1");
+        assertThatThrownBy(this::open).hasMessageContaining("force-close s --segment 1 --accept-loss");
     }
 
     @Test
@@ -118,6 +118,6 @@ final class UnreadableSegmentEndTest {
         Namespace other = world.process("b");
 
         assertThatThrownBy(() -> world.await(other.openWriter("s")))
-                .hasMessageContainingAll("start the bookies that are down", "force-close s --segment 1");
+                .hasMessageContainingAll("start the bookies that are down", "force-close s --segment 1 --accept-loss");
     }
 }

@@ -77,7 +77,7 @@ public final class RewriteScan {
                 .thenRun(() -> {
                     if (wanted.getAsBoolean() && position.get() != segment.endOffset()) {
                         throw new StreamException.DataLost(
-                                "the records of %s end at offset %d; append the current values of its keys again, and give it up with 'daybook stream force-close NAME --segment SEQ'"
+                                "the records of %s end at offset %d; append the current values of its keys again, and give it up with 'daybook stream force-close NAME --segment SEQ --accept-loss'"
                                         .formatted(segment, position.get()));
                     }
                 });

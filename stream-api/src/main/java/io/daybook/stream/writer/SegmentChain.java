@@ -601,7 +601,7 @@ final class SegmentChain implements OwnerLease.Listener {
                 return;
             }
             giveUp(
-                    "ledger %s, which holds acknowledged records, no longer exists (to accept the loss, run 'daybook stream force-close %s --segment %d')"
+                    "ledger %s, which holds acknowledged records, no longer exists (to accept the loss, run 'daybook stream force-close %s --segment %d --accept-loss')"
                             .formatted(
                                     segment.ledger().ledger(),
                                     ShellQuoting.quote(env.name()),

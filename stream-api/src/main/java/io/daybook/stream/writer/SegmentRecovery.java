@@ -436,7 +436,7 @@ public final class SegmentRecovery {
                 segment.state() == SegmentInfo.State.NEXT ? metadata.unended().get(0) : segment;
         return culprit.state() == SegmentInfo.State.NEXT
                 ? ""
-                : "; if the data is gone, as after a disk loss or a metadata restore, save the records that can still be read, then give the segment up: 'daybook stream force-close %s --segment %d'"
+                : "; if the data is gone, as after a disk loss or a metadata restore, save the records that can still be read, then give the segment up: 'daybook stream force-close %s --segment %d --accept-loss'"
                         .formatted(ShellQuoting.quote(metadata.name()), culprit.seq());
     }
 
