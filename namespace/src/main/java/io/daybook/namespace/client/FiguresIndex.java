@@ -110,7 +110,8 @@ final class FiguresIndex implements MetadataCache.Listener {
         expiry.start(UNUSED_TIMEOUT);
         expiry.postpone();
         if (cursors == null) {
-            cursors = events.watchCursors(this::onStreamChanged, loop);
+            // The epoch shows an interruption of this watch.
+            cursors = events.watchCursors((stream, cursor) -> onStreamChanged(stream), loop);
         }
         long epoch = events.epochWithCursors();
         if (epoch > 0 && epoch == listedEpoch) {

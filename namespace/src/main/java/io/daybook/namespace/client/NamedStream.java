@@ -33,7 +33,6 @@ import io.daybook.stream.StreamWriter;
 import io.daybook.stream.TxidRange;
 import io.daybook.stream.WriterClaim;
 import io.daybook.stream.WriterOptions;
-import io.daybook.stream.metadata.ArchiveMutations;
 import io.daybook.stream.metadata.ArchiveState;
 import io.daybook.stream.metadata.CompactionState;
 import io.daybook.stream.metadata.ContestedName;
@@ -44,7 +43,6 @@ import io.daybook.stream.metadata.StreamAccess;
 import io.daybook.stream.metadata.StreamAccess.Operation;
 import io.daybook.stream.metadata.StreamMetadata;
 import io.daybook.stream.metadata.StreamMetadata.LifeState;
-import io.daybook.stream.metadata.StreamMetadataHandle;
 import io.daybook.stream.metadata.TopicMetadata;
 import io.daybook.stream.metadata.proto.CursorRecord;
 import io.daybook.stream.reader.StreamCache;
@@ -240,7 +238,7 @@ record NamedStream(
                             .thenCompose(metadata -> Async.on(streamLoop(), () -> {
                                 StreamAccess.check(metadata, Operation.USE_BY_NAME);
                                 Promise<CursorRecord> moved = new CursorMove(
-                                                cursorNodes(metadata),
+                                                components.cursors(),
                                                 components.leases(),
                                                 metadata,
                                                 request,
@@ -474,7 +472,7 @@ record NamedStream(
                                             .thenCompose(
                                                     offset -> startAfterRestore(metadata, options.start(), offset));
                     Promise<HeldCursor> acquired = new CursorAcquisition(
-                                    cursorNodes(metadata),
+                                    components.cursors(),
                                     id,
                                     cursorName,
                                     options,
@@ -487,25 +485,6 @@ record NamedStream(
                     call.whenComplete((value, failure) -> acquired.cancel(false));
                     return acquired.thenApply(lifecycle::trackCursor);
                 }));
-    }
-
-    /**
-     * No event tells the archiver of a new cursor. A restore from the archive would lack it, and its consumer could then
-     * start at the tail and skip records.
-     */
-    private CursorNodes cursorNodes(StreamMetadata metadata) {
-        if (!metadata.config().archive().enabled()) {
-            return components.cursors();
-        }
-        return components
-                .cursors()
-                .afterCreation(loop -> new StreamMetadataHandle(components.streams(), id, loop)
-                        .change(ArchiveMutations.outdateInfo())
-                        .thenRun(() -> {})
-                        .recover(StreamException.class, failure -> {
-                            LOG.warn("a new cursor may reach the archive late: {} stream={}", failure.getMessage(), id);
-                            return null;
-                        }));
     }
 
     /**

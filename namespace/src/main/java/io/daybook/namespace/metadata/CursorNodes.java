@@ -18,27 +18,19 @@ import org.jspecify.annotations.Nullable;
 public final class CursorNodes {
     private final MetaStore store;
     private final Function<StreamId, String> parents;
-    private final Function<Loop, Promise<Void>> afterCreation;
 
     public CursorNodes(MetaStore store, NamespaceLayout layout) {
-        this(store, layout::cursors, loop -> loop.completed(null));
+        this(store, layout::cursors);
     }
 
-    private CursorNodes(
-            MetaStore store, Function<StreamId, String> parents, Function<Loop, Promise<Void>> afterCreation) {
+    private CursorNodes(MetaStore store, Function<StreamId, String> parents) {
         this.store = store;
         this.parents = parents;
-        this.afterCreation = afterCreation;
     }
 
     /** Returns the nodes of the leaders' leases. A lease is a cursor without an offset, in a separate tree. */
     public static CursorNodes ofLeases(MetaStore store, NamespaceLayout layout) {
-        return new CursorNodes(store, layout::leases, loop -> loop.completed(null));
-    }
-
-    /** Returns the same nodes, whose {@link #create} also waits for {@code action}. */
-    public CursorNodes afterCreation(Function<Loop, Promise<Void>> action) {
-        return new CursorNodes(store, parents, action);
+        return new CursorNodes(store, layout::leases);
     }
 
     private String path(StreamId stream, StreamName name) {
@@ -87,7 +79,7 @@ public final class CursorNodes {
     public Promise<Void> create(StreamId stream, StreamName name, CursorRecord record, Loop loop) {
         return store.ensure(parents.apply(stream), loop)
                 .thenCompose(ready -> store.create(path(stream, name), record.toByteArray(), Mode.PERSISTENT, loop))
-                .thenCompose(created -> afterCreation.apply(loop));
+                .thenRun(() -> {});
     }
 
     /** Writes a cursor with compare-and-set, and completes with its new version. */

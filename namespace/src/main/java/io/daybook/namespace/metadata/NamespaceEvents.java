@@ -14,7 +14,6 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.BiConsumer;
-import java.util.function.Consumer;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.slf4j.Logger;
@@ -79,21 +78,30 @@ public final class NamespaceEvents implements AutoCloseable {
         watches.add(store.watchTree(root, tree, loop));
     }
 
-    /** Calls {@code changed} with the stream of each cursor that is created, changed or deleted. */
-    public MetaStore.Watch watchCursors(Consumer<StreamId> changed, Loop loop) {
+    /** Receives the changes of all cursors of a namespace. */
+    public interface CursorListener {
+        /** The cursor with this {@linkplain StreamName#escaped escaped name} was created, changed or deleted. */
+        void onCursorChanged(StreamId stream, String escapedName);
+
+        /** Called when reporting starts, or resumes after an interruption. Earlier changes may have been missed. */
+        default void onResumed() {}
+    }
+
+    /** Reports the changes of all cursors through a third tree watch, which includes every commit. */
+    public MetaStore.Watch watchCursors(CursorListener listener, Loop loop) {
         int prefix = layout.allCursors().length() + 1;
         TreeListener tree = new TreeListener() {
             @Override
             public void onChanged(String path) {
                 String[] steps = path.substring(Math.min(prefix, path.length())).split("/", -1);
                 if (steps.length == 3 && ID.matcher(steps[1]).matches()) {
-                    changed.accept(StreamId.parse(steps[1]));
+                    listener.onCursorChanged(StreamId.parse(steps[1]), steps[2]);
                 }
             }
 
             @Override
             public void onResumed() {
-                // The epoch shows the interruption.
+                listener.onResumed();
             }
         };
         return store.watchTree(layout.allCursors(), tree, loop);

@@ -52,6 +52,10 @@ record ArchivePlan(
         return stream.stored().getArchive();
     }
 
+    ArchivePlan withCursors(SortedMap<String, CursorRecord> listed) {
+        return new ArchivePlan(stream, listed, config, fullEviction, nowMillis);
+    }
+
     boolean isDeleted() {
         return stream.state() == StreamMetadata.LifeState.DELETING;
     }
@@ -281,6 +285,10 @@ record ArchivePlan(
         return state().getInfoDigest() == infoDigest();
     }
 
+    boolean areCursorsCurrent() {
+        return state().getCursorsDigest() == cursorsDigest();
+    }
+
     boolean isInfoDue() {
         return infoMillis() <= nowMillis
                 || isProgressDue()
@@ -294,7 +302,7 @@ record ArchivePlan(
 
     private long infoMillis() {
         return isInfoCurrent()
-                        && state().getCursorsDigest() == cursorsDigest()
+                        && areCursorsCurrent()
                         && (isDeleted() || state().getProgressDigest() == progressDigest())
                 ? NEVER
                 : after(state().getInfoMs(), INFO_INTERVAL);

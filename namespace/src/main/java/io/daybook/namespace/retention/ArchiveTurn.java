@@ -22,6 +22,7 @@ import io.daybook.stream.metadata.StreamMetadata;
 import io.daybook.stream.metadata.StreamMetadataFormat;
 import io.daybook.stream.metadata.StreamMetadataHandle;
 import io.daybook.stream.metadata.proto.ArchiveLocation;
+import io.daybook.stream.metadata.proto.CursorRecord;
 import io.daybook.stream.metadata.proto.GarbageCopy;
 import io.daybook.stream.metadata.proto.SegmentDescriptor;
 import io.daybook.stream.writer.SegmentRecovery;
@@ -29,6 +30,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
@@ -59,6 +61,7 @@ final class ArchiveTurn {
     private final Archive archive;
     private final Rewrites rewrites;
     private final StreamMetadataHandle handle;
+    private final Supplier<Promise<TreeMap<String, CursorRecord>>> cursors;
     private final BooleanSupplier wanted;
     private final JanitorContext context;
     private final Loop loop;
@@ -82,7 +85,9 @@ final class ArchiveTurn {
             Rewrites rewrites,
             StreamMetadataHandle handle,
             ArchivePlan plan,
+            Supplier<Promise<TreeMap<String, CursorRecord>>> cursors,
             BooleanSupplier wanted) {
+        this.cursors = cursors;
         this.archive = context.archive();
         this.rewrites = rewrites;
         this.handle = handle;
@@ -103,8 +108,32 @@ final class ArchiveTurn {
                         plan.needsStore() ? archive.checkOwnership().thenCompose(this::runSteps) : loop.completed(null))
                 .thenCompose(done ->
                         firstFailure != null ? loop.failed(firstFailure) : change(ArchiveMutations.clearFailure()))
-                .thenCompose(done -> plan.isRequestServed()
-                        ? change(ArchiveMutations.endRequest(plan.state().getRequestedOffset()))
+                .thenCompose(done -> plan.isRequestServed() ? endRequest() : loop.completed(null));
+    }
+
+    /**
+     * Lists the cursors again, because the request may be newer than this turn. A planned move would otherwise miss the
+     * last commits of the consumers that were stopped for it.
+     */
+    private Promise<Void> endRequest() {
+        long requested = plan.state().getRequestedOffset();
+        if (plan.isDeleted()) {
+            // This turn may have purged the info, which must not be written again.
+            return change(ArchiveMutations.endRequest(requested));
+        }
+        return cursors.get()
+                .thenCompose(listed -> {
+                    plan = plan.withCursors(listed);
+                    return plan.areCursorsCurrent()
+                            ? loop.completed(null)
+                            : archive.checkOwnership().thenCompose(owned -> {
+                                location = owned;
+                                checkMayContinue();
+                                return writeInfo(plan);
+                            });
+                })
+                .thenCompose(done -> plan.isRequestServed() && plan.areCursorsCurrent()
+                        ? change(ArchiveMutations.endRequest(requested))
                         : loop.completed(null));
     }
 
@@ -209,7 +238,7 @@ final class ArchiveTurn {
             update(latest);
             if (plan.toCopy().contains(segment)) {
                 throw new StreamException.ReadStalled(
-                        "cannot read %s from the bookies: %s; start them, or give a lost segment up with 'daybook stream force-close NAME --segment SEQ'"
+                        "cannot read %s from the bookies: %s; start them, or give a lost segment up with 'daybook stream force-close NAME --segment SEQ --accept-loss'"
                                 .formatted(segment, failure.getMessage()),
                         failure);
             }

@@ -5,6 +5,7 @@ import io.daybook.base.exec.Promise;
 import io.daybook.base.metrics.Metrics;
 import io.daybook.base.seam.ObjectStoreException;
 import io.daybook.base.time.Deadline;
+import io.daybook.namespace.metadata.NamespaceEvents;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamId;
 import io.daybook.stream.metadata.AppendBlocks;
@@ -14,6 +15,7 @@ import io.daybook.stream.metadata.SegmentInfo;
 import io.daybook.stream.metadata.StreamFeature;
 import io.daybook.stream.metadata.StreamMetadata;
 import io.daybook.stream.metadata.StreamMetadataHandle;
+import io.daybook.stream.metadata.proto.CursorRecord;
 import io.daybook.stream.metadata.proto.Duty;
 import java.time.Duration;
 import java.util.Collections;
@@ -24,6 +26,8 @@ import java.util.Objects;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -70,6 +74,8 @@ final class Archiver implements RewriteJob<ArchivePlan> {
     /** Whether the namespace is known to permit {@link StreamFeature#FULL_EVICTION}, which cannot be undone. */
     private boolean fullEviction;
 
+    private @Nullable NewCursorWatch newCursors;
+
     Archiver(JanitorContext context, Rewrites rewrites) {
         this.context = context;
         this.rewrites = rewrites;
@@ -88,6 +94,15 @@ final class Archiver implements RewriteJob<ArchivePlan> {
         metrics.gauge(
                 "daybook.janitor.archive.failing.streams",
                 () -> backlogs.values().stream().filter(Backlog::failing).count());
+    }
+
+    /** Must be called before the first plan. {@code visit} makes the scheduler plan a stream again. */
+    void start(NamespaceEvents events, Consumer<StreamId> visit) {
+        newCursors = new NewCursorWatch(events, visit, loop);
+    }
+
+    private NewCursorWatch newCursors() {
+        return Objects.requireNonNull(newCursors, "the archiver has not been started");
     }
 
     /** Ends the retry delays of all failing streams, and returns those streams. */
@@ -116,26 +131,32 @@ final class Archiver implements RewriteJob<ArchivePlan> {
 
     @Override
     public Promise<ArchivePlan> plan(StreamMetadata stream) {
+        return listCursors(stream.id()).thenCompose(listed -> {
+            long now = context.clock().earliestMillis();
+            ArchivePlan plan = new ArchivePlan(stream, listed, context.config(), true, now);
+            // The policy is read only if it matters. The turn may copy a segment, and then evict it.
+            return fullEviction
+                            || (plan.writerStateSource() == null
+                                    && plan.toCopy().isEmpty())
+                    ? loop.completed(new ArchivePlan(stream, listed, context.config(), fullEviction, now))
+                    : context.features().isEnabled(StreamFeature.FULL_EVICTION).thenApply(enabled -> {
+                        fullEviction = enabled;
+                        return new ArchivePlan(stream, listed, context.config(), enabled, now);
+                    });
+        });
+    }
+
+    private Promise<TreeMap<String, CursorRecord>> listCursors(StreamId stream) {
+        newCursors().track(stream);
         return context.cursors()
-                .list(stream.id(), loop)
-                .recover(StreamException.Corrupt.class, damage -> {
-                    LOG.warn("archiving a stream without its cursors: {} stream={}", damage.getMessage(), stream.id());
-                    return new TreeMap<>();
+                .list(stream, loop)
+                .thenApply(listed -> {
+                    newCursors().onListed(stream, listed.keySet());
+                    return listed;
                 })
-                .thenCompose(listed -> {
-                    long now = context.clock().earliestMillis();
-                    ArchivePlan plan = new ArchivePlan(stream, listed, context.config(), true, now);
-                    // The policy is read only if it matters. The turn may copy a segment, and then evict it.
-                    return fullEviction
-                                    || (plan.writerStateSource() == null
-                                            && plan.toCopy().isEmpty())
-                            ? loop.completed(new ArchivePlan(stream, listed, context.config(), fullEviction, now))
-                            : context.features()
-                                    .isEnabled(StreamFeature.FULL_EVICTION)
-                                    .thenApply(enabled -> {
-                                        fullEviction = enabled;
-                                        return new ArchivePlan(stream, listed, context.config(), enabled, now);
-                                    });
+                .recover(StreamException.Corrupt.class, damage -> {
+                    LOG.warn("archiving a stream without its cursors: {} stream={}", damage.getMessage(), stream);
+                    return new TreeMap<>();
                 });
     }
 
@@ -148,6 +169,7 @@ final class Archiver implements RewriteJob<ArchivePlan> {
     public void forget(StreamId stream) {
         backlogs.remove(stream);
         backoffs.remove(stream);
+        newCursors().forget(stream);
         context.problems().forget(Duty.DUTY_ARCHIVE, stream);
     }
 
@@ -204,7 +226,7 @@ final class Archiver implements RewriteJob<ArchivePlan> {
         }
         StreamMetadata stream = plan.stream();
         long startNanos = loop.clock().nanos();
-        return new ArchiveTurn(context, rewrites, handle, plan, wanted)
+        return new ArchiveTurn(context, rewrites, handle, plan, () -> listCursors(stream.id()), wanted)
                 .run()
                 .thenRun(() -> {
                     if (backoffs.remove(stream.id()) != null) {

@@ -155,8 +155,9 @@ final class RewriteScheduler {
             }
             planned.add(id);
             return loop.<Void>adopt(context.clock().ready().thenRun(() -> {}))
-                    .thenCompose(ready -> job.plan(stream))
-                    .thenCompose(use);
+                    // The stream may have been forgotten during the wait, and the job must then keep no state for it.
+                    .thenCompose(
+                            ready -> planned.contains(id) ? job.plan(stream).thenCompose(use) : loop.completed(null));
         }
 
         private Promise<Void> runNext() {

@@ -90,6 +90,7 @@ final class RewriteWorker implements AutoCloseable {
         rewrites.setRate(limits.rate());
         Async.run(loop, () -> {
             compactor.setMemory(limits.compactionMemory());
+            archiver.start(events, scheduler::onStreamChanged);
             scheduler.start(events);
         });
         registration.start();

@@ -16,6 +16,7 @@ import io.daybook.namespace.access.AccessStore;
 import io.daybook.namespace.access.Permission;
 import io.daybook.namespace.access.StreamRules;
 import io.daybook.namespace.archive.ArchiveSetup;
+import io.daybook.namespace.metadata.CursorNodes;
 import io.daybook.namespace.metadata.NamespaceLayout;
 import io.daybook.namespace.summary.ConsumerGroups;
 import io.daybook.namespace.summary.GroupOffset;
@@ -50,6 +51,7 @@ import io.daybook.stream.metadata.SegmentInfo;
 import io.daybook.stream.metadata.proto.ArchiveGroupOffset;
 import io.daybook.stream.metadata.proto.ArchiveIndex;
 import io.daybook.stream.metadata.proto.ArchiveRestoreRecord.Mode;
+import io.daybook.stream.metadata.proto.CursorRecord;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.time.Duration;
@@ -219,6 +221,56 @@ final class DisasterTest {
                 world.await(stream.openCursor("opened", CursorOptions.DEFAULT)).release());
         world.runFor(Duration.ofMinutes(1));
         assertThat(restoredCursors()).containsExactly("moved", "opened");
+    }
+
+    @Test
+    void archivesACursorWhoseClientHasDoneNothingAfterItsCreation() {
+        LogStream stream = create("s", 2);
+        tool.run();
+        world.runFor(Duration.ofMinutes(2));
+
+        world.await(new CursorNodes(tool.client().store(), layout)
+                .create(
+                        stream.id(),
+                        StreamName.ofCursor("a/b %"),
+                        CursorRecord.getDefaultInstance(),
+                        tool.client().loop()));
+        world.runFor(Duration.ofMinutes(1));
+
+        assertThat(restoredCursors()).containsExactly("a/b %");
+    }
+
+    @ParameterizedTest
+    @ValueSource(ints = {0, 2, 5, 10, 20, 50, 100})
+    void aRequestArchivesTheLastCommitEvenIfATurnIsRunning(int delayMillis) {
+        LogStream stream = create("s", 3);
+        tool.run();
+        // The new cursor starts a turn.
+        world.await(stream.moveCursor("c", 1, true, true));
+        world.runFor(Duration.ofMillis(delayMillis));
+        world.await(stream.moveCursor("c", 2, true, true));
+        tool.writeInfo(stream.id());
+
+        NewCluster next = new NewCluster(cluster);
+        next.restore(Mode.DISASTER, false);
+        assertThat(next.world()
+                        .await(next.world().await(next.namespace().open("s")).cursors()))
+                .extracting(CursorInfo::offset)
+                .containsExactly(2L);
+    }
+
+    @Test
+    void archivesACursorThatIsCreatedAgain() {
+        LogStream stream = create("s", 2);
+        world.await(stream.moveCursor("c", 1, true, true));
+        tool.run();
+        world.await(stream.deleteCursor("c"));
+        world.runFor(Duration.ofMinutes(20));
+        assertThat(restoredCursors()).isEmpty();
+
+        world.await(stream.moveCursor("c", 1, true, true));
+        world.runFor(Duration.ofMinutes(1));
+        assertThat(restoredCursors()).containsExactly("c");
     }
 
     private List<String> restoredCursors() {

@@ -283,11 +283,6 @@ public final class ArchiveMutations {
                         .clearInfoDigest());
     }
 
-    /** Has the worker write the stream's {@code info} again. */
-    public static Mutation outdateInfo() {
-        return progress("outdate-archive-info", ArchiveRecord.Builder::clearInfoDigest);
-    }
-
     /** Ends the request for {@code tail}, but not a later one. */
     public static Mutation endRequest(long tail) {
         return progress("end-archive-request", archive -> {
