@@ -15,6 +15,7 @@ import io.daybook.stream.StreamId;
 import io.daybook.stream.archive.Archive;
 import io.daybook.stream.archive.ArchiveFormat;
 import io.daybook.stream.archive.CopyWriter;
+import io.daybook.stream.metadata.AppendBlocks;
 import io.daybook.stream.metadata.ArchiveMutations;
 import io.daybook.stream.metadata.Mutation;
 import io.daybook.stream.metadata.SegmentInfo;
@@ -22,7 +23,6 @@ import io.daybook.stream.metadata.StreamMetadata;
 import io.daybook.stream.metadata.StreamMetadataFormat;
 import io.daybook.stream.metadata.StreamMetadataHandle;
 import io.daybook.stream.metadata.proto.ArchiveLocation;
-import io.daybook.stream.metadata.proto.CursorRecord;
 import io.daybook.stream.metadata.proto.GarbageCopy;
 import io.daybook.stream.metadata.proto.SegmentDescriptor;
 import io.daybook.stream.writer.SegmentRecovery;
@@ -61,7 +61,6 @@ final class ArchiveTurn {
     private final Archive archive;
     private final Rewrites rewrites;
     private final StreamMetadataHandle handle;
-    private final Supplier<Promise<TreeMap<String, CursorRecord>>> cursors;
     private final BooleanSupplier wanted;
     private final JanitorContext context;
     private final Loop loop;
@@ -85,9 +84,7 @@ final class ArchiveTurn {
             Rewrites rewrites,
             StreamMetadataHandle handle,
             ArchivePlan plan,
-            Supplier<Promise<TreeMap<String, CursorRecord>>> cursors,
             BooleanSupplier wanted) {
-        this.cursors = cursors;
         this.archive = context.archive();
         this.rewrites = rewrites;
         this.handle = handle;
@@ -121,7 +118,15 @@ final class ArchiveTurn {
             // This turn may have purged the info, which must not be written again.
             return change(ArchiveMutations.endRequest(requested));
         }
-        return cursors.get()
+        return context.cursors()
+                .list(id, loop)
+                .recover(StreamException.Corrupt.class, damage -> {
+                    // The planning has warned of this. Only a planned move promises to keep every cursor.
+                    if (!AppendBlocks.finalMark(plan.stream()).isEmpty()) {
+                        throw damage;
+                    }
+                    return new TreeMap<>(plan.cursors());
+                })
                 .thenCompose(listed -> {
                     plan = plan.withCursors(listed);
                     return plan.areCursorsCurrent()

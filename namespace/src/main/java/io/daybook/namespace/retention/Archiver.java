@@ -226,7 +226,7 @@ final class Archiver implements RewriteJob<ArchivePlan> {
         }
         StreamMetadata stream = plan.stream();
         long startNanos = loop.clock().nanos();
-        return new ArchiveTurn(context, rewrites, handle, plan, () -> listCursors(stream.id()), wanted)
+        return new ArchiveTurn(context, rewrites, handle, plan, wanted)
                 .run()
                 .thenRun(() -> {
                     if (backoffs.remove(stream.id()) != null) {

@@ -159,12 +159,9 @@ final class NamespaceArchiver {
     private Promise<Void> update(NamespaceObject object) {
         // A write that fails may still have been applied.
         stored = null;
-        return context.features()
-                .currentPolicy()
-                .thenCompose(policy -> object.update(policy, elected))
-                .thenAccept(after -> {
-                    stored = after;
-                    currentMillis = loop.clock().millis();
-                });
+        return object.update(context.features()::currentPolicy, elected).thenAccept(after -> {
+            stored = after;
+            currentMillis = loop.clock().millis();
+        });
     }
 }

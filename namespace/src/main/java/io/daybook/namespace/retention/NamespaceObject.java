@@ -23,6 +23,7 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
+import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -92,8 +93,14 @@ public final class NamespaceObject {
      * @param wanted is asked just before the write
      */
     public Promise<ArchiveNamespace> update(NamespacePolicy policy, BooleanSupplier wanted) {
+        return update(() -> loop.completed(policy), wanted);
+    }
+
+    /** Updates the object with a policy that is read after it, and therefore is not older than its content. */
+    Promise<ArchiveNamespace> update(Supplier<Promise<NamespacePolicy>> policies, BooleanSupplier wanted) {
         return read(archive)
-                .thenCompose(before -> withSettings(before, policy)
+                .thenCompose(before -> policies.get()
+                        .thenCompose(policy -> withSettings(before, policy))
                         .thenCombine(
                                 listStreams(),
                                 (next, streams) -> next.toBuilder()
@@ -102,15 +109,19 @@ public final class NamespaceObject {
                                         .build())
                         .thenCompose(next -> next.equals(before)
                                 ? loop.completed(before)
-                                : archive.checkOwnership().thenCompose(owned -> {
-                                    ArchiveNamespace dated = next.toBuilder()
-                                            .setWrittenMs(loop.clock().millis())
-                                            .build();
-                                    return wanted.getAsBoolean()
-                                            ? archive.write(ArchiveFormat.NAMESPACE, dated)
-                                                    .thenApply(done -> dated)
-                                            : loop.completed(before);
-                                })));
+                                : archive.checkOwnership()
+                                        .thenCompose(owned -> read(archive))
+                                        // The janitor and 'archive run' both write the object, and listing the streams
+                                        // takes long. The other's values may be newer than those in `next`.
+                                        .thenCompose(current -> !wanted.getAsBoolean()
+                                                ? loop.completed(current)
+                                                : current.equals(before) ? write(next) : update(policies, wanted))));
+    }
+
+    private Promise<ArchiveNamespace> write(ArchiveNamespace next) {
+        ArchiveNamespace dated =
+                next.toBuilder().setWrittenMs(loop.clock().millis()).build();
+        return archive.write(ArchiveFormat.NAMESPACE, dated).thenApply(done -> dated);
     }
 
     /** Returns {@code before} with the current value of everything that needs no request to the archive. */
@@ -121,8 +132,11 @@ public final class NamespaceObject {
         if (policy.hasDefaults()) {
             next.setDefaults(policy.getDefaults());
         }
-        if (policy.getMove().getPhase() == MoveRecord.Phase.FINAL) {
-            next.setFinalMark(policy.getMove().getFinalMark());
+        // The mark promises the final offsets, so a process that cannot read them only keeps it.
+        String mark = policy.getMove().getFinalMark();
+        if (policy.getMove().getPhase() == MoveRecord.Phase.FINAL
+                && (groups != GroupSource.NONE || before.getFinalMark().equals(mark))) {
+            next.setFinalMark(mark);
         }
         return store.getLinearizable(layout.access(), loop)
                 .thenAccept(node -> {

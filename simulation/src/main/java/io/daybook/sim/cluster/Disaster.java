@@ -1,7 +1,6 @@
 package io.daybook.sim.cluster;
 
 import io.daybook.backup.archive.ArchiveRestoreReport;
-import io.daybook.namespace.summary.GroupSource;
 import io.daybook.sim.SimRandom;
 import io.daybook.sim.SimWorld;
 import io.daybook.sim.cluster.TrackedStream.Acknowledgement;
@@ -42,7 +41,7 @@ final class Disaster {
         this.world = cluster.world();
         this.random = world.random("disaster");
         this.catalog = catalog;
-        this.tool = new MoveTool(cluster, GroupSource.NONE);
+        this.tool = new MoveTool(cluster);
     }
 
     /** @param load appends to every stream. All faults must have ended. */

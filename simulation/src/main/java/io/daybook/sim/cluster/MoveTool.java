@@ -2,12 +2,14 @@ package io.daybook.sim.cluster;
 
 import io.daybook.backup.archive.PlannedMove;
 import io.daybook.base.exec.Async;
+import io.daybook.base.exec.Promise;
 import io.daybook.base.metrics.Metrics;
 import io.daybook.base.time.CheckedClock;
 import io.daybook.namespace.metadata.NamespaceFeatures;
 import io.daybook.namespace.metadata.NamespaceLayout;
 import io.daybook.namespace.metadata.StreamNodes;
 import io.daybook.namespace.retention.NamespaceObject;
+import io.daybook.namespace.summary.ConsumerGroups;
 import io.daybook.namespace.summary.GroupSource;
 import io.daybook.sim.SimNode;
 import io.daybook.sim.SimWorld;
@@ -18,8 +20,10 @@ import io.daybook.stream.metadata.ArchiveMutations;
 import io.daybook.stream.metadata.Mutation;
 import io.daybook.stream.metadata.StreamMetadata;
 import io.daybook.stream.metadata.StreamMetadataHandle;
+import io.daybook.stream.metadata.proto.ArchiveNamespace;
 import java.time.Duration;
 import java.util.Objects;
+import java.util.concurrent.CompletableFuture;
 
 /** Runs the operations behind {@code archive run}, with and without {@code --final}. All faults must have ended. */
 final class MoveTool {
@@ -34,6 +38,11 @@ final class MoveTool {
     private final Archive archive;
     private final GroupSource groups;
     private final PlannedMove move;
+
+    /** Creates the tool for a cluster without Kafka groups. */
+    MoveTool(SimCluster cluster) {
+        this(cluster, () -> CompletableFuture.completedFuture(ConsumerGroups.EMPTY));
+    }
 
     MoveTool(SimCluster cluster, GroupSource groups) {
         this.cluster = cluster;
@@ -67,9 +76,13 @@ final class MoveTool {
     }
 
     void updateNamespaceObject() {
-        world.await(Async.on(client.loop(), new NamespaceFeatures(client.store(), layout, client.loop())::currentPolicy)
+        world.await(startNamespaceUpdate(groups));
+    }
+
+    Promise<ArchiveNamespace> startNamespaceUpdate(GroupSource source) {
+        return Async.on(client.loop(), new NamespaceFeatures(client.store(), layout, client.loop())::currentPolicy)
                 .thenCompose(policy ->
-                        new NamespaceObject(client.store(), layout, archive, groups).update(policy, () -> true)));
+                        new NamespaceObject(client.store(), layout, archive, source).update(policy, () -> true));
     }
 
     /** Has the {@code info} of a stream written now, and leaves its open segment alone. */

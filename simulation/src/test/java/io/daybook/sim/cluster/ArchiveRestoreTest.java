@@ -15,7 +15,6 @@ import io.daybook.namespace.archive.LocationLog;
 import io.daybook.namespace.metadata.NamespaceFeatures;
 import io.daybook.namespace.metadata.NamespaceLayout;
 import io.daybook.namespace.metadata.StreamNodes;
-import io.daybook.namespace.summary.GroupSource;
 import io.daybook.sim.SimMetadata;
 import io.daybook.sim.SimNode;
 import io.daybook.sim.SimObjectStore;
@@ -620,7 +619,7 @@ class ArchiveRestoreTest {
         init(ArchiveSetup.Mode.KEEP);
         create("s", EVICTING, 1);
         Runnable loss = backUp(false);
-        new MoveTool(cluster, GroupSource.NONE).runFinal();
+        new MoveTool(cluster).runFinal();
 
         loss.run();
         release(PLAIN);

@@ -50,6 +50,7 @@ import io.daybook.stream.metadata.AppendBlocks;
 import io.daybook.stream.metadata.SegmentInfo;
 import io.daybook.stream.metadata.proto.ArchiveGroupOffset;
 import io.daybook.stream.metadata.proto.ArchiveIndex;
+import io.daybook.stream.metadata.proto.ArchiveNamespace;
 import io.daybook.stream.metadata.proto.ArchiveRestoreRecord.Mode;
 import io.daybook.stream.metadata.proto.CursorRecord;
 import java.io.ByteArrayInputStream;
@@ -413,6 +414,41 @@ final class DisasterTest {
         // The marks are still there, but the second cluster has appended.
         assertThatThrownBy(() -> new NewCluster(next.cluster()).restore(Mode.MOVE, false))
                 .hasMessageContaining("another cluster has taken the archive over");
+    }
+
+    @Test
+    void aSlowUpdateKeepsTheNewerOffsetsOfAnotherProcess() {
+        LogStream stream = create("s", 3);
+        tool.run();
+        commit("s", 0, stream.id(), 1);
+        ConsumerGroups older = groups;
+        CompletableFuture<ConsumerGroups> firstRead = new CompletableFuture<>();
+        CompletableFuture<ArchiveNamespace> slow = tool.startNamespaceUpdate(
+                () -> firstRead.isDone() ? CompletableFuture.completedFuture(groups) : firstRead);
+        world.runFor(Duration.ofSeconds(5));
+        commit("s", 0, stream.id(), 2);
+        tool.updateNamespaceObject();
+
+        firstRead.complete(older);
+
+        assertThat(world.await(slow).getOffsetsList())
+                .extracting(ArchiveGroupOffset::getOffset)
+                .containsExactly(2L);
+    }
+
+    @Test
+    void aProcessThatCannotReadOffsetsKeepsTheFinalMarkButAddsNone() {
+        create("s", 1);
+        tool.run();
+        byte[] unmarked = store.read(ArchiveFormat.NAMESPACE);
+        tool.runFinal();
+        assertThat(world.await(tool.startNamespaceUpdate(GroupSource.NONE)).getFinalMark())
+                .isNotEmpty();
+
+        // The state after a command that has stopped just before its last write.
+        store.write(ArchiveFormat.NAMESPACE, unmarked);
+        assertThat(world.await(tool.startNamespaceUpdate(GroupSource.NONE)).getFinalMark())
+                .isEmpty();
     }
 
     @Test

@@ -233,14 +233,18 @@ public final class ArchiveMutations {
 
     /**
      * Records that the {@code info} is at {@code location}, unless a {@link #fence} has been applied since
-     * {@code source}, or another worker has recorded another location meanwhile.
+     * {@code source}, another worker has recorded another location, or a {@link #request} has asked for a newer one.
      *
      * @param source the metadata from which the {@code info} was made, read before the last check of {@code location}
      */
     public static Mutation infoWritten(
             StreamMetadata source, ArchiveLocation location, InfoDigests digests, long nowMillis) {
         return progress("archive-info", archive -> {
-            if (archive.getLocationEpoch() == state(source).getLocationEpoch()
+            boolean requestedSince = archive.hasRequestedOffset()
+                    && archive.getInfoDigest() == 0
+                    && state(source).getInfoDigest() != 0;
+            if (!requestedSince
+                    && archive.getLocationEpoch() == state(source).getLocationEpoch()
                     && (archive.getLocationDigest() == state(source).getLocationDigest()
                             || archive.getLocationDigest() == digest(location))) {
                 archive.setGeneration(location.getGeneration())
@@ -283,10 +287,10 @@ public final class ArchiveMutations {
                         .clearInfoDigest());
     }
 
-    /** Ends the request for {@code tail}, but not a later one. */
+    /** Ends the request for {@code tail}, but not a later one, which has a higher tail or has outdated the info. */
     public static Mutation endRequest(long tail) {
         return progress("end-archive-request", archive -> {
-            if (archive.getRequestedOffset() <= tail) {
+            if (archive.getRequestedOffset() <= tail && archive.getInfoDigest() != 0) {
                 archive.clearRequestedOffset();
             }
         });
