@@ -107,6 +107,11 @@ public final class NamespaceEvents implements AutoCloseable {
         return store.watchTree(layout.allCursors(), tree, loop);
     }
 
+    /** Returns the {@link MetaStore#eventEpoch} of the cursors. */
+    public long cursorEpoch() {
+        return store.eventEpoch(layout.allCursors() + "/");
+    }
+
     /** Returns a number that is positive, and stays the same, for as long as no change of a stream, a name or a cursor is missed. */
     public long epochWithCursors() {
         long[] epochs = Stream.of(layout.streams(), layout.names(), layout.allCursors())

@@ -74,7 +74,7 @@ final class Archiver implements RewriteJob<ArchivePlan> {
     /** Whether the namespace is known to permit {@link StreamFeature#FULL_EVICTION}, which cannot be undone. */
     private boolean fullEviction;
 
-    private @Nullable NewCursorWatch newCursors;
+    private @Nullable ArchivedCursors cursors;
 
     Archiver(JanitorContext context, Rewrites rewrites) {
         this.context = context;
@@ -98,11 +98,11 @@ final class Archiver implements RewriteJob<ArchivePlan> {
 
     /** Must be called before the first plan. {@code visit} makes the scheduler plan a stream again. */
     void start(NamespaceEvents events, Consumer<StreamId> visit) {
-        newCursors = new NewCursorWatch(events, visit, loop);
+        cursors = new ArchivedCursors(context, events, visit);
     }
 
-    private NewCursorWatch newCursors() {
-        return Objects.requireNonNull(newCursors, "the archiver has not been started");
+    private ArchivedCursors cursors() {
+        return Objects.requireNonNull(cursors, "the archiver has not been started");
     }
 
     /** Ends the retry delays of all failing streams, and returns those streams. */
@@ -147,17 +147,10 @@ final class Archiver implements RewriteJob<ArchivePlan> {
     }
 
     private Promise<TreeMap<String, CursorRecord>> listCursors(StreamId stream) {
-        newCursors().track(stream);
-        return context.cursors()
-                .list(stream, loop)
-                .thenApply(listed -> {
-                    newCursors().onListed(stream, listed.keySet());
-                    return listed;
-                })
-                .recover(StreamException.Corrupt.class, damage -> {
-                    LOG.warn("archiving a stream without its cursors: {} stream={}", damage.getMessage(), stream);
-                    return new TreeMap<>();
-                });
+        return cursors().list(stream).recover(StreamException.Corrupt.class, damage -> {
+            LOG.warn("archiving a stream without its cursors: {} stream={}", damage.getMessage(), stream);
+            return new TreeMap<>();
+        });
     }
 
     @Override
@@ -169,7 +162,7 @@ final class Archiver implements RewriteJob<ArchivePlan> {
     public void forget(StreamId stream) {
         backlogs.remove(stream);
         backoffs.remove(stream);
-        newCursors().forget(stream);
+        cursors().forget(stream);
         context.problems().forget(Duty.DUTY_ARCHIVE, stream);
     }
 
