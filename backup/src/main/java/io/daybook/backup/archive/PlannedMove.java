@@ -11,6 +11,7 @@ import io.daybook.base.time.CheckedClock;
 import io.daybook.ledger.LedgerClient;
 import io.daybook.namespace.SystemStreams;
 import io.daybook.namespace.archive.ArchiveCatalog;
+import io.daybook.namespace.metadata.CursorNodes;
 import io.daybook.namespace.metadata.NamespaceFeatures;
 import io.daybook.namespace.metadata.NamespaceLayout;
 import io.daybook.namespace.metadata.StreamNodes;
@@ -27,7 +28,6 @@ import io.daybook.stream.metadata.StreamMetadataHandle;
 import io.daybook.stream.metadata.UpkeepMutations;
 import io.daybook.stream.metadata.proto.MoveRecord;
 import io.daybook.stream.metadata.proto.MoveRecord.Phase;
-import io.daybook.stream.metadata.proto.NamespacePolicy;
 import io.daybook.stream.writer.OwnerlessRecovery;
 import java.util.SortedSet;
 import java.util.TreeSet;
@@ -56,6 +56,7 @@ public final class PlannedMove {
     private final NamespaceObject object;
     private final NamespaceFeatures features;
     private final StreamNodes streams;
+    private final CursorNodes cursors;
     private final Loop loop;
 
     /** @param archive the namespace's archive */
@@ -65,6 +66,7 @@ public final class PlannedMove {
         this.object = new NamespaceObject(store, layout, archive, groups);
         this.features = new NamespaceFeatures(store, layout, loop);
         this.streams = new StreamNodes(store, layout);
+        this.cursors = new CursorNodes(store, layout);
     }
 
     /** Blocks all appends and the creation of streams, and closes the open segments. */
@@ -116,6 +118,7 @@ public final class PlannedMove {
         return Async.on(loop, features::currentPolicy).thenCompose(seen -> {
             String mark = seen.getMove().getFinalMark();
             return checkMarks(mark, true)
+                    .thenCompose(done -> checkCursorsReadable())
                     .thenCompose(done -> features.changePolicy(policy -> {
                         if (policy.getMove().getPhase() == Phase.CANCELLING
                                 || mark.isEmpty()
@@ -124,7 +127,12 @@ public final class PlannedMove {
                         }
                         policy.getMoveBuilder().setPhase(Phase.FINAL);
                     }))
-                    .thenCompose(this::updateObject);
+                    .thenCompose(policy -> object.update(() -> true))
+                    .thenAccept(written -> {
+                        if (!written.getFinalMark().equals(mark)) {
+                            throw concurrentMove();
+                        }
+                    });
         });
     }
 
@@ -148,7 +156,7 @@ public final class PlannedMove {
         return Async.on(loop, archive::checkOwnership)
                 .thenCompose(owned ->
                         features.changePolicy(policy -> policy.getMoveBuilder().setPhase(Phase.CANCELLING)))
-                .thenCompose(this::updateObject)
+                .thenCompose(policy -> object.update(() -> true))
                 .thenCompose(done -> forEachStream(stream -> change(stream.id(), AppendBlocks.unmark())));
     }
 
@@ -191,8 +199,9 @@ public final class PlannedMove {
                 }));
     }
 
-    private Promise<Void> updateObject(NamespacePolicy policy) {
-        return object.update(policy, () -> true).thenRun(() -> {});
+    /** The workers archive a stream without its cursors if one of them is unreadable. */
+    private Promise<Void> checkCursorsReadable() {
+        return forEachStream(stream -> cursors.list(stream.id(), loop).thenApply(listed -> stream));
     }
 
     private Promise<StreamMetadata> change(StreamId stream, Mutation mutation) {

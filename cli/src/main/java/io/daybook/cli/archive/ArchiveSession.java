@@ -249,9 +249,7 @@ final class ArchiveSession implements AutoCloseable {
 
     /** Writes the defaults, access rules and group offsets to the archive now. */
     void updateNamespaceObject(Namespace opened) {
-        NamespacePolicy policy = policy();
-        await(() -> new NamespaceObject(store, layout, archive(), new StoredGroups(opened, loop))
-                .update(policy, () -> true));
+        await(() -> new NamespaceObject(store, layout, archive(), new StoredGroups(opened, loop)).update(() -> true));
     }
 
     PlannedMove move(Namespace opened) {

@@ -294,6 +294,7 @@ record ArchivePlan(
                 || isProgressDue()
                 || (!isInfoCurrent()
                         && (state().getInfoDigest() == 0
+                                || state().hasRequestedOffset()
                                 || isDeleted()
                                 || !toDelete().isEmpty()
                                 || writerStateSource() != null

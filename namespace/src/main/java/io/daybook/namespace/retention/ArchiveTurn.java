@@ -15,7 +15,6 @@ import io.daybook.stream.StreamId;
 import io.daybook.stream.archive.Archive;
 import io.daybook.stream.archive.ArchiveFormat;
 import io.daybook.stream.archive.CopyWriter;
-import io.daybook.stream.metadata.AppendBlocks;
 import io.daybook.stream.metadata.ArchiveMutations;
 import io.daybook.stream.metadata.Mutation;
 import io.daybook.stream.metadata.SegmentInfo;
@@ -120,13 +119,8 @@ final class ArchiveTurn {
         }
         return context.cursors()
                 .list(id, loop)
-                .recover(StreamException.Corrupt.class, damage -> {
-                    // The planning has warned of this. Only a planned move promises to keep every cursor.
-                    if (!AppendBlocks.finalMark(plan.stream()).isEmpty()) {
-                        throw damage;
-                    }
-                    return new TreeMap<>(plan.cursors());
-                })
+                // The archiver has already logged a warning.
+                .recover(StreamException.Corrupt.class, damage -> new TreeMap<>(plan.cursors()))
                 .thenCompose(listed -> {
                     plan = plan.withCursors(listed);
                     return plan.areCursorsCurrent()

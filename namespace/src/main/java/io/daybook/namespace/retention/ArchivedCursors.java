@@ -31,7 +31,7 @@ final class ArchivedCursors implements NamespaceEvents.CursorListener {
         /** The number of events so far, which shows whether a listing may be outdated. */
         long changes;
 
-        /** The epoch of the watch in which the stream has had no cursor since its last listing, or 0. */
+        /** The watch's epoch at the last listing, if that found no cursor and no event has followed; otherwise 0. */
         long emptyEpoch;
     }
 

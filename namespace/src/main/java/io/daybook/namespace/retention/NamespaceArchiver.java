@@ -159,7 +159,7 @@ final class NamespaceArchiver {
     private Promise<Void> update(NamespaceObject object) {
         // A write that fails may still have been applied.
         stored = null;
-        return object.update(context.features()::currentPolicy, elected).thenAccept(after -> {
+        return object.update(elected).thenAccept(after -> {
             stored = after;
             currentMillis = loop.clock().millis();
         });

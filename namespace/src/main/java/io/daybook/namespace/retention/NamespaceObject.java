@@ -5,6 +5,7 @@ import io.daybook.base.exec.Loop;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.seam.MetaStore;
 import io.daybook.namespace.archive.ArchiveCatalog;
+import io.daybook.namespace.metadata.NamespaceFeatures;
 import io.daybook.namespace.metadata.NamespaceLayout;
 import io.daybook.namespace.metadata.NodeContent;
 import io.daybook.namespace.metadata.StreamNodes;
@@ -23,7 +24,6 @@ import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.BooleanSupplier;
-import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -40,6 +40,7 @@ import org.slf4j.LoggerFactory;
 public final class NamespaceObject {
     private static final Logger LOG = LoggerFactory.getLogger(NamespaceObject.class);
     private static final int PARALLELISM = 8;
+    private static final int ATTEMPTS_MAX = 5;
 
     private record GroupPartition(String group, long streamId) {}
 
@@ -92,30 +93,46 @@ public final class NamespaceObject {
      *
      * @param wanted is asked just before the write
      */
-    public Promise<ArchiveNamespace> update(NamespacePolicy policy, BooleanSupplier wanted) {
-        return update(() -> loop.completed(policy), wanted);
+    public Promise<ArchiveNamespace> update(BooleanSupplier wanted) {
+        return update(wanted, ATTEMPTS_MAX);
     }
 
-    /** Updates the object with a policy that is read after it, and therefore is not older than its content. */
-    Promise<ArchiveNamespace> update(Supplier<Promise<NamespacePolicy>> policies, BooleanSupplier wanted) {
+    /**
+     * The janitor and {@code archive run} both write the object. The policy is therefore read after the object, and the
+     * object again before the write, because the other process may have written newer values during the listing.
+     */
+    private Promise<ArchiveNamespace> update(BooleanSupplier wanted, int attemptsLeft) {
+        if (attemptsLeft == 0) {
+            return loop.failed(StreamException.Unavailable.notApplied(
+                    "other processes keep writing the archive's object '%s'; retry"
+                            .formatted(ArchiveFormat.NAMESPACE)));
+        }
         return read(archive)
-                .thenCompose(before -> policies.get()
-                        .thenCompose(policy -> withSettings(before, policy))
-                        .thenCombine(
-                                listStreams(),
-                                (next, streams) -> next.toBuilder()
-                                        .clearStreamIds()
-                                        .addAllStreamIds(streams)
-                                        .build())
-                        .thenCompose(next -> next.equals(before)
-                                ? loop.completed(before)
-                                : archive.checkOwnership()
-                                        .thenCompose(owned -> read(archive))
-                                        // The janitor and 'archive run' both write the object, and listing the streams
-                                        // takes long. The other's values may be newer than those in `next`.
-                                        .thenCompose(current -> !wanted.getAsBoolean()
-                                                ? loop.completed(current)
-                                                : current.equals(before) ? write(next) : update(policies, wanted))));
+                .thenCompose(before -> withCurrentContent(before).thenCompose(next -> {
+                    if (next.equals(before)) {
+                        return loop.completed(before);
+                    }
+                    return archive.checkOwnership()
+                            .thenCompose(owned -> read(archive))
+                            .thenCompose(current -> {
+                                if (!wanted.getAsBoolean()) {
+                                    return loop.completed(current);
+                                }
+                                return current.equals(before) ? write(next) : update(wanted, attemptsLeft - 1);
+                            });
+                }));
+    }
+
+    private Promise<ArchiveNamespace> withCurrentContent(ArchiveNamespace before) {
+        return new NamespaceFeatures(store, layout, loop)
+                .currentPolicy()
+                .thenCompose(policy -> withSettings(before, policy))
+                .thenCombine(
+                        listStreams(),
+                        (next, streams) -> next.toBuilder()
+                                .clearStreamIds()
+                                .addAllStreamIds(streams)
+                                .build());
     }
 
     private Promise<ArchiveNamespace> write(ArchiveNamespace next) {

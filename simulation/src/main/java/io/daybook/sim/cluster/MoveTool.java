@@ -5,7 +5,6 @@ import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Promise;
 import io.daybook.base.metrics.Metrics;
 import io.daybook.base.time.CheckedClock;
-import io.daybook.namespace.metadata.NamespaceFeatures;
 import io.daybook.namespace.metadata.NamespaceLayout;
 import io.daybook.namespace.metadata.StreamNodes;
 import io.daybook.namespace.retention.NamespaceObject;
@@ -80,9 +79,8 @@ final class MoveTool {
     }
 
     Promise<ArchiveNamespace> startNamespaceUpdate(GroupSource source) {
-        return Async.on(client.loop(), new NamespaceFeatures(client.store(), layout, client.loop())::currentPolicy)
-                .thenCompose(policy ->
-                        new NamespaceObject(client.store(), layout, archive, source).update(policy, () -> true));
+        return Async.on(
+                client.loop(), () -> new NamespaceObject(client.store(), layout, archive, source).update(() -> true));
     }
 
     /** Has the {@code info} of a stream written now, and leaves its open segment alone. */

@@ -8,6 +8,7 @@ import io.daybook.backup.archive.ArchiveRestore;
 import io.daybook.backup.archive.ArchiveRestoreOptions;
 import io.daybook.backup.archive.ArchiveRestoreReport;
 import io.daybook.backup.archive.ArchiveRestoreReport.Outcome;
+import io.daybook.base.seam.MetaStore;
 import io.daybook.namespace.Namespace;
 import io.daybook.namespace.StreamName;
 import io.daybook.namespace.TopicConfig;
@@ -449,6 +450,20 @@ final class DisasterTest {
         store.write(ArchiveFormat.NAMESPACE, unmarked);
         assertThat(world.await(tool.startNamespaceUpdate(GroupSource.NONE)).getFinalMark())
                 .isEmpty();
+    }
+
+    @Test
+    void refusesAMoveWhileACursorIsUnreadable() {
+        LogStream stream = create("s", 1);
+        world.await(stream.moveCursor("damaged", 1, true, true));
+        String path = layout.cursors(stream.id()) + "/damaged";
+        world.await(tool.client()
+                .store()
+                .cas(path, new byte[] {-1}, MetaStore.ANY_VERSION, tool.client().loop()));
+
+        assertThatThrownBy(tool::runFinal).hasMessageContaining("cursor 'damaged'");
+        assertThatThrownBy(() -> new NewCluster(cluster).restore(Mode.MOVE, false))
+                .hasMessageContaining("no final mark");
     }
 
     @Test
