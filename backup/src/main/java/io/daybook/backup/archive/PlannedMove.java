@@ -29,6 +29,7 @@ import io.daybook.stream.metadata.UpkeepMutations;
 import io.daybook.stream.metadata.proto.MoveRecord;
 import io.daybook.stream.metadata.proto.MoveRecord.Phase;
 import io.daybook.stream.writer.OwnerlessRecovery;
+import java.util.Set;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.function.Function;
@@ -118,7 +119,6 @@ public final class PlannedMove {
         return Async.on(loop, features::currentPolicy).thenCompose(seen -> {
             String mark = seen.getMove().getFinalMark();
             return checkMarks(mark, true)
-                    .thenCompose(done -> checkCursorsReadable())
                     .thenCompose(done -> features.changePolicy(policy -> {
                         if (policy.getMove().getPhase() == Phase.CANCELLING
                                 || mark.isEmpty()
@@ -188,20 +188,39 @@ public final class PlannedMove {
         ArchiveCatalog catalog = new ArchiveCatalog(archive);
         return forEachStream(stream -> !ofAll && !AppendBlocks.isMoving(stream)
                 ? loop.completed(stream)
-                : catalog.describe(stream.id()).thenApply(described -> {
+                : catalog.describe(stream.id()).thenCompose(described -> {
                     if (!described.info().getFinalMark().equals(expected)) {
                         throw new BackupException(
                                 Kind.REFUSED,
                                 "the archive does not have the current state of stream %s; check that it is archived, and that all proxies and janitors run this release, and repeat the command"
                                         .formatted(stream.name()));
                     }
-                    return stream;
+                    return ofAll
+                            ? checkCursors(
+                                            stream,
+                                            described.info().getCursorsMap().keySet())
+                                    .thenApply(done -> stream)
+                            : loop.completed(stream);
                 }));
     }
 
-    /** The workers archive a stream without its cursors if one of them is unreadable. */
-    private Promise<Void> checkCursorsReadable() {
-        return forEachStream(stream -> cursors.list(stream.id(), loop).thenApply(listed -> stream));
+    /** A worker archives a stream without any cursor if one of them is unreadable. */
+    private Promise<Void> checkCursors(StreamMetadata stream, Set<String> archived) {
+        return cursors.list(stream.id(), loop)
+                .recover(StreamException.Corrupt.class, damage -> {
+                    throw new BackupException(
+                            Kind.REFUSED,
+                            "the move would lose the cursors of stream %s: %s; remove it with 'daybook stream cursor delete NAME CURSOR --yes', and repeat the command"
+                                    .formatted(stream.name(), damage.getMessage()));
+                })
+                .thenAccept(listed -> {
+                    if (!archived.containsAll(listed.keySet())) {
+                        throw new BackupException(
+                                Kind.REFUSED,
+                                "the archive lacks a cursor of stream %s; stop its consumers, and repeat the command"
+                                        .formatted(stream.name()));
+                    }
+                });
     }
 
     private Promise<StreamMetadata> change(StreamId stream, Mutation mutation) {

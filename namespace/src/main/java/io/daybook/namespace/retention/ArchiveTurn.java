@@ -119,7 +119,7 @@ final class ArchiveTurn {
         }
         return context.cursors()
                 .list(id, loop)
-                // The archiver has already logged a warning.
+                // The archiver warns of the damage, and a planned move refuses it.
                 .recover(StreamException.Corrupt.class, damage -> new TreeMap<>(plan.cursors()))
                 .thenCompose(listed -> {
                     plan = plan.withCursors(listed);

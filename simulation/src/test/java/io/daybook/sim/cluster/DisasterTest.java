@@ -455,6 +455,7 @@ final class DisasterTest {
     @Test
     void refusesAMoveWhileACursorIsUnreadable() {
         LogStream stream = create("s", 1);
+        world.await(stream.moveCursor("intact", 1, true, true));
         world.await(stream.moveCursor("damaged", 1, true, true));
         String path = layout.cursors(stream.id()) + "/damaged";
         world.await(tool.client()
@@ -464,6 +465,10 @@ final class DisasterTest {
         assertThatThrownBy(tool::runFinal).hasMessageContaining("cursor 'damaged'");
         assertThatThrownBy(() -> new NewCluster(cluster).restore(Mode.MOVE, false))
                 .hasMessageContaining("no final mark");
+
+        world.await(stream.deleteCursor("damaged"));
+        tool.runFinal();
+        assertThat(restoredCursors()).containsExactly("intact");
     }
 
     @Test
