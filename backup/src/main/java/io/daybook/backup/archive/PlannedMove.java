@@ -26,11 +26,14 @@ import io.daybook.stream.metadata.Mutation;
 import io.daybook.stream.metadata.StreamMetadata;
 import io.daybook.stream.metadata.StreamMetadataHandle;
 import io.daybook.stream.metadata.UpkeepMutations;
+import io.daybook.stream.metadata.proto.ArchiveStreamInfo;
+import io.daybook.stream.metadata.proto.CursorRecord;
 import io.daybook.stream.metadata.proto.MoveRecord;
 import io.daybook.stream.metadata.proto.MoveRecord.Phase;
 import io.daybook.stream.writer.OwnerlessRecovery;
-import java.util.Set;
+import java.util.Map;
 import java.util.SortedSet;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Function;
 
@@ -188,39 +191,51 @@ public final class PlannedMove {
         ArchiveCatalog catalog = new ArchiveCatalog(archive);
         return forEachStream(stream -> !ofAll && !AppendBlocks.isMoving(stream)
                 ? loop.completed(stream)
-                : catalog.describe(stream.id()).thenCompose(described -> {
-                    if (!described.info().getFinalMark().equals(expected)) {
-                        throw new BackupException(
-                                Kind.REFUSED,
-                                "the archive does not have the current state of stream %s; check that it is archived, and that all proxies and janitors run this release, and repeat the command"
-                                        .formatted(stream.name()));
-                    }
-                    return ofAll
-                            ? checkCursors(
-                                            stream,
-                                            described.info().getCursorsMap().keySet())
-                                    .thenApply(done -> stream)
-                            : loop.completed(stream);
-                }));
+                : catalog.describe(stream.id())
+                        .thenCompose(described -> ofAll
+                                ? listCursors(stream).thenAccept(listed -> {
+                                    checkMark(stream, described.info(), expected);
+                                    checkCursors(
+                                            stream, listed, described.info().getCursorsMap());
+                                })
+                                : loop.completed(stream).thenRun(() -> checkMark(stream, described.info(), expected)))
+                        .thenApply(done -> stream));
+    }
+
+    private static void checkMark(StreamMetadata stream, ArchiveStreamInfo info, String expected) {
+        if (!info.getFinalMark().equals(expected)) {
+            throw new BackupException(
+                    Kind.REFUSED,
+                    "the archive does not have the current state of stream %s; check that it is archived, and that all proxies and janitors run this release, and repeat the command"
+                            .formatted(stream.name()));
+        }
     }
 
     /** A worker archives a stream without any cursor if one of them is unreadable. */
-    private Promise<Void> checkCursors(StreamMetadata stream, Set<String> archived) {
-        return cursors.list(stream.id(), loop)
-                .recover(StreamException.Corrupt.class, damage -> {
-                    throw new BackupException(
-                            Kind.REFUSED,
-                            "the move would lose the cursors of stream %s: %s; remove it with 'daybook stream cursor delete NAME CURSOR --yes', and repeat the command"
-                                    .formatted(stream.name(), damage.getMessage()));
-                })
-                .thenAccept(listed -> {
-                    if (!archived.containsAll(listed.keySet())) {
-                        throw new BackupException(
-                                Kind.REFUSED,
-                                "the archive lacks a cursor of stream %s; stop its consumers, and repeat the command"
-                                        .formatted(stream.name()));
-                    }
-                });
+    private Promise<TreeMap<String, CursorRecord>> listCursors(StreamMetadata stream) {
+        return cursors.list(stream.id(), loop).recover(StreamException.Corrupt.class, damage -> {
+            throw new BackupException(
+                    Kind.REFUSED,
+                    "the move would lose the cursors of stream %s: %s; remove that cursor with 'daybook stream cursor delete NAME CURSOR --yes', create it again with 'daybook stream cursor set NAME CURSOR OFFSET', and repeat the command"
+                            .formatted(stream.name(), damage.getMessage()));
+        });
+    }
+
+    /** A cursor that has only advanced is accepted, because its consumer then reads records again but skips none. */
+    private static void checkCursors(
+            StreamMetadata stream, Map<String, CursorRecord> current, Map<String, CursorRecord> archived) {
+        SortedSet<String> names = new TreeSet<>(current.keySet());
+        names.addAll(archived.keySet());
+        for (String name : names) {
+            CursorRecord cursor = current.get(name);
+            CursorRecord copy = archived.get(name);
+            if (cursor == null || copy == null || copy.getOffset() > cursor.getOffset()) {
+                throw new BackupException(
+                        Kind.REFUSED,
+                        "cursor '%s' of stream %s was created, deleted or moved back after it was archived; stop its consumer, and repeat the command"
+                                .formatted(name, stream.name()));
+            }
+        }
     }
 
     private Promise<StreamMetadata> change(StreamId stream, Mutation mutation) {

@@ -20,6 +20,7 @@ import io.daybook.stream.metadata.proto.StreamSettings;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Base64;
+import java.util.Collections;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
@@ -32,12 +33,13 @@ import org.jspecify.annotations.Nullable;
 /**
  * Decides what the archiving of a stream has to do. All decisions are pure functions.
  *
+ * @param cursors the stream's cursors, or null if one of them is unreadable
  * @param fullEviction whether the namespace permits the eviction of an active stream's newest closed segment
  * @param nowMillis a lower bound of the current time
  */
 record ArchivePlan(
         StreamMetadata stream,
-        SortedMap<String, CursorRecord> cursors,
+        @Nullable SortedMap<String, CursorRecord> cursors,
         JanitorConfig config,
         boolean fullEviction,
         long nowMillis) {
@@ -54,6 +56,10 @@ record ArchivePlan(
 
     ArchivePlan withCursors(SortedMap<String, CursorRecord> listed) {
         return new ArchivePlan(stream, listed, config, fullEviction, nowMillis);
+    }
+
+    private SortedMap<String, CursorRecord> archivedCursors() {
+        return cursors == null ? Collections.emptySortedMap() : cursors;
     }
 
     boolean isDeleted() {
@@ -218,21 +224,24 @@ record ArchivePlan(
     private ArchiveStreamInfo cursorsPart() {
         ArchiveStreamInfo.Builder info = ArchiveStreamInfo.newBuilder();
         // Without its lease, which changes even while the consumer is idle.
-        cursors.forEach((name, cursor) -> info.putCursors(
-                name,
-                CursorRecord.newBuilder()
-                        .setOffset(cursor.getOffset())
-                        .setAttributes(cursor.getAttributes())
-                        .setKept(cursor.getKept())
-                        .build()));
+        archivedCursors()
+                .forEach((name, cursor) -> info.putCursors(
+                        name,
+                        CursorRecord.newBuilder()
+                                .setOffset(cursor.getOffset())
+                                .setAttributes(cursor.getAttributes())
+                                .setKept(cursor.getKept())
+                                .build()));
         return info.build();
     }
 
     /** Says how far the copies go, so that a reader notices a missing one. */
     private ArchiveStreamInfo progressPart() {
         long end = ArchiveState.archivedOffset(stream);
-        ArchiveStreamInfo.Builder info =
-                ArchiveStreamInfo.newBuilder().setCopiedOffset(end).setFinalMark(AppendBlocks.finalMark(stream));
+        // The final mark promises the cursors too.
+        ArchiveStreamInfo.Builder info = ArchiveStreamInfo.newBuilder()
+                .setCopiedOffset(end)
+                .setFinalMark(cursors == null ? "" : AppendBlocks.finalMark(stream));
         stream.segments().stream()
                 .filter(segment -> segment.state() == SegmentInfo.State.LOST
                         && segment.endOffset() > stream.head()
@@ -264,7 +273,7 @@ record ArchivePlan(
         if (settings.hasCompaction()) {
             urgent.getStreamBuilder().getConfigBuilder().setCompaction(settings.getCompaction());
         }
-        cursors.keySet().forEach(name -> urgent.putCursors(name, CursorRecord.getDefaultInstance()));
+        archivedCursors().keySet().forEach(name -> urgent.putCursors(name, CursorRecord.getDefaultInstance()));
         return digest(urgent.build());
     }
 

@@ -29,7 +29,6 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
 import java.util.Set;
-import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.BooleanSupplier;
 import java.util.function.Function;
@@ -119,10 +118,11 @@ final class ArchiveTurn {
         }
         return context.cursors()
                 .list(id, loop)
+                .thenApply(listed -> plan.withCursors(listed))
                 // The archiver warns of the damage, and a planned move refuses it.
-                .recover(StreamException.Corrupt.class, damage -> new TreeMap<>(plan.cursors()))
-                .thenCompose(listed -> {
-                    plan = plan.withCursors(listed);
+                .recover(StreamException.Corrupt.class, damage -> plan)
+                .thenCompose(current -> {
+                    plan = current;
                     return plan.areCursorsCurrent()
                             ? loop.completed(null)
                             : archive.checkOwnership().thenCompose(owned -> {

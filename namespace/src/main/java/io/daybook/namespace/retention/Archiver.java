@@ -146,11 +146,15 @@ final class Archiver implements RewriteJob<ArchivePlan> {
         });
     }
 
-    private Promise<TreeMap<String, CursorRecord>> listCursors(StreamId stream) {
-        return cursors().list(stream).recover(StreamException.Corrupt.class, damage -> {
-            LOG.warn("archiving a stream without its cursors: {} stream={}", damage.getMessage(), stream);
-            return new TreeMap<>();
-        });
+    /** Completes with null if a cursor is unreadable. */
+    private Promise<@Nullable TreeMap<String, CursorRecord>> listCursors(StreamId stream) {
+        return cursors()
+                .list(stream)
+                .<@Nullable TreeMap<String, CursorRecord>>thenApply(listed -> listed)
+                .recover(StreamException.Corrupt.class, damage -> {
+                    LOG.warn("archiving a stream without its cursors: {} stream={}", damage.getMessage(), stream);
+                    return null;
+                });
     }
 
     @Override
@@ -194,7 +198,7 @@ final class Archiver implements RewriteJob<ArchivePlan> {
         if (plan.isTurnDue()) {
             revisit = Collections.min(List.of(revisit, retryDelay));
         }
-        if (!plan.cursors().isEmpty()) {
+        if (plan.cursors() == null || !plan.cursors().isEmpty()) {
             revisit = Collections.min(List.of(revisit, ArchivePlan.INFO_INTERVAL));
         }
         return loop.completed(new Next(plan.isTurnDue() && mayStart(plan), revisit));

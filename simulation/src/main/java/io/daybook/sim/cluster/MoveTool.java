@@ -100,12 +100,18 @@ final class MoveTool {
     }
 
     void runFinal() {
+        runFinal(() -> {});
+    }
+
+    /** Runs a planned move, and {@code meanwhile} just before its last step. */
+    void runFinal(Runnable meanwhile) {
         world.await(move.block(
                 client.ledgers(),
                 cluster.namespaceConfig().writer().upkeep(),
                 CheckedClock.of(node.clock()),
                 node.entropy()));
         run();
+        meanwhile.run();
         world.await(move.markFinal());
     }
 

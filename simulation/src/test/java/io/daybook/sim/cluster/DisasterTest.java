@@ -472,6 +472,39 @@ final class DisasterTest {
     }
 
     @Test
+    void withdrawsTheFinalMarkOfAStreamWhoseCursorBecomesUnreadable() {
+        LogStream stream = create("s", 1);
+        world.await(stream.moveCursor("damaged", 1, true, true));
+        tool.runFinal();
+        String path = layout.cursors(stream.id()) + "/damaged";
+        world.await(tool.client()
+                .store()
+                .cas(path, new byte[] {-1}, MetaStore.ANY_VERSION, tool.client().loop()));
+
+        assertThatThrownBy(tool::runFinal).hasMessageContaining("daybook stream cursor delete");
+
+        assertThatThrownBy(() -> new NewCluster(cluster).restore(Mode.MOVE, false))
+                .hasMessageContaining("such as s");
+    }
+
+    @Test
+    void refusesAMoveWhoseCursorHasMovedBackSinceItWasArchived() {
+        LogStream stream = create("s", 1);
+        world.await(stream.moveCursor("replay", 1, true, true));
+
+        assertThatThrownBy(() -> tool.runFinal(() -> world.await(stream.moveCursor("replay", 0, true, true))))
+                .hasMessageContaining("cursor 'replay' of stream s");
+
+        tool.runFinal();
+        NewCluster next = new NewCluster(cluster);
+        next.restore(Mode.MOVE, false);
+        assertThat(next.world()
+                        .await(next.world().await(next.namespace().open("s")).cursors()))
+                .extracting(CursorInfo::offset)
+                .containsExactly(0L);
+    }
+
+    @Test
     void refusesAMoveWithoutTheFinalMarks() {
         LogStream stream = create("s", 1);
         tool.run();
