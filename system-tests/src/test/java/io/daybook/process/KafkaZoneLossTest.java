@@ -62,9 +62,12 @@ final class KafkaZoneLossTest {
             admin.createTopics(List.of(new NewTopic(TOPIC, PARTITIONS, (short) 3)))
                     .all()
                     .get();
-            produce(b);
-            awaitAll(local, plain);
-            assertThat(local.redirected()).isPositive();
+            // A leader keeps the consumer for a while if the proxy of its zone is slow to start.
+            await().pollInSameThread().atMost(Duration.ofMinutes(2)).until(() -> {
+                produce(b);
+                awaitAll(local, plain);
+                return local.redirected() > 0;
+            });
             assertThat(plain.redirected()).isZero();
 
             long lostNanos = System.nanoTime();
