@@ -22,6 +22,13 @@ final class GuidedRuns {
     private static final String ENGINE = "com.code_intelligence.jazzer.Jazzer";
     static final int PARALLELISM = 2;
 
+    /** The Kafka port parses requests and SCRAM messages with Kafka's classes. */
+    private static final List<String> INSTRUMENTED = List.of(
+            "io.daybook.**",
+            "org.apache.kafka.common.message.**",
+            "org.apache.kafka.common.requests.**",
+            "org.apache.kafka.common.security.scram.**");
+
     private final String jazzer;
     private final String provider;
     private final int seconds;
@@ -84,7 +91,7 @@ final class GuidedRuns {
         List<String> command = List.of(
                 Path.of(System.getProperty("java.home"), "bin", "java").toString(),
                 // GuidedFuzz leaves 64 MiB of this heap to the decoder.
-                "-Xmx192m",
+                "-Xmx512m",
                 "-Xmn16m",
                 "-XX:MaxDirectMemorySize=64m",
                 "-XX:+UseSerialGC",
@@ -98,7 +105,7 @@ final class GuidedRuns {
                 ENGINE,
                 "--target_class=" + GuidedFuzz.class.getName(),
                 "--target_args=" + provider + " " + target.name(),
-                "--instrumentation_includes=io.daybook.**",
+                "--instrumentation_includes=" + String.join(File.pathSeparator, INSTRUMENTED),
                 "--custom_hook_includes=io.daybook.**",
                 // These hooks copy the input at every step of a regular expression, which takes quadratic time.
                 "--disabled_hooks=com.code_intelligence.jazzer.sanitizers.RegexRoadblocks",
