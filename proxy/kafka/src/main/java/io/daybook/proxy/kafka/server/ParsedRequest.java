@@ -37,15 +37,12 @@ record ParsedRequest(RequestHeader header, AbstractRequest body) {
         short version = bytes.getShort(Short.BYTES);
         try {
             if (!ApiKeys.hasId(id) || !apis.serves(ApiKeys.forId(id), version)) {
-                return unsupported(new RequestHeaderData(new FieldCounter(bytes), COMMON_HEADER_VERSION));
+                return unsupported(readHeader(new FieldCounter(bytes), COMMON_HEADER_VERSION));
             }
             ApiKeys key = ApiKeys.forId(id);
             FieldCounter fields = new FieldCounter(bytes);
             short headerVersion = key.requestHeaderVersion(version);
-            RequestHeaderData header = new RequestHeaderData(fields, headerVersion);
-            if (header.clientId() == null) {
-                header.setClientId("");
-            }
+            RequestHeaderData header = readHeader(fields, headerVersion);
             AbstractRequest body = AbstractRequest.parseRequest(key, version, fields).request;
             charge(frame, fields.objectBytes());
             return new ParsedRequest(new RequestHeader(header, headerVersion), body);
@@ -55,6 +52,11 @@ record ParsedRequest(RequestHeader header, AbstractRequest body) {
             throw new Disconnect(
                     Reason.MALFORMED, "cannot parse a request for %s: %s".formatted(describe(id, version), malformed));
         }
+    }
+
+    private static RequestHeaderData readHeader(FieldCounter fields, short version) {
+        RequestHeaderData header = new RequestHeaderData(fields, version);
+        return header.clientId() == null ? header.setClientId("") : header;
     }
 
     /** Returns the SaslAuthenticate request that is equivalent to a frame with only a token. */
