@@ -113,6 +113,14 @@ proxy:
   replicas: 2
   # Serves Kafka clients on port 9092, with the same TLS, credentials and rules as HTTP and gRPC.
   kafka: true
+  # Serves Kafka clients outside Kubernetes on port 9094, through one LoadBalancer Service for each pod.
+  kafkaExternal:
+    # Turns the listener on. The name POD.DOMAIN must resolve to the load balancer of each pod.
+    domain: ""
+    # For each Service, such as those that make the load balancer internal.
+    annotations: {}
+    # The address ranges that may connect. If empty, all may.
+    sourceRanges: []
   resources:
     requests: {cpu: "1", memory: 1Gi}
     limits: {memory: 1Gi}

@@ -53,6 +53,16 @@
 {{- fail (printf "the chart sets proxy.kafka.%s for each pod; remove it from proxy.settings, and use the value proxy.kafka to turn the port on or off" .) }}
 {{- end }}
 {{- end }}
+{{- $external := $values.proxy.kafkaExternal | default dict }}
+{{- if hasKey (dig "kafka" dict ($values.proxy.settings | default dict)) "external" }}
+{{- fail "the chart sets proxy.kafka.external for each pod; remove it from proxy.settings, and set proxy.kafkaExternal.domain" }}
+{{- end }}
+{{- if and $external.domain (or $values.unsafePlaintext (not $values.proxy.kafka)) }}
+{{- fail "proxy.kafkaExternal needs TLS and proxy.kafka=true; configure both, or remove its domain" }}
+{{- end }}
+{{- if and (not $external.domain) (or $external.annotations $external.sourceRanges) }}
+{{- fail "proxy.kafkaExternal has no effect without a domain; set proxy.kafkaExternal.domain" }}
+{{- end }}
 {{- if and $values.bookie.zoneAware (regexMatch "(^|,) *zone *=" (toString (get ($values.bookie.settings | default dict) "labels"))) }}
 {{- fail "bookie.zoneAware sets the zone of each bookie; remove the zone from bookie.settings.labels" }}
 {{- end }}
@@ -84,8 +94,8 @@
 {{- end }}
 {{- $proxy := $values.proxy.settings | default dict }}
 {{- $provider := or (dig "tokens" "issuer" "" $proxy) (dig "tokens" "jwks-url" "" $proxy) (dig "tokens" "keys" "" $proxy) }}
-{{- if and $values.proxy.replicas (not (or $values.tokens.secret $provider (eq (dig "tls" "clients" "" $proxy) "required"))) }}
-{{- $missing = append $missing "authentication at the proxies: set tokens.secret, proxy.settings.tokens.issuer, or proxy.settings.tls.clients=required" }}
+{{- if and $values.proxy.replicas (not (or $values.tokens.secret $provider (and $values.proxy.kafka (dig "kafka" "sasl" false $proxy)) (eq (dig "tls" "clients" "" $proxy) "required"))) }}
+{{- $missing = append $missing "authentication at the proxies: set tokens.secret, proxy.settings.tokens.issuer, proxy.settings.kafka.sasl=true, or proxy.settings.tls.clients=required" }}
 {{- end }}
 {{- if not (or $values.metadata $values.credentials.secret) }}
 {{- $missing = append $missing "the ZooKeeper password: set credentials.secret to a Secret with the line USER:PASSWORD" }}

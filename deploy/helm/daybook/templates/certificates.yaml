@@ -58,6 +58,9 @@ spec:
     - {{ include "daybook.domain" $component }}.cluster.local
     # For kubectl port-forward.
     - localhost
+    {{- with ($.Values.proxy.kafkaExternal).domain }}
+    - "*.{{ . }}"
+    {{- end }}
     {{- range $certManager.proxyNames }}
     - {{ quote . }}
     {{- end }}

@@ -19,6 +19,11 @@ spec:
         - {port: http}
         - {port: kafka}
         - {port: zookeeper}
+    {{- if (.Values.proxy.kafkaExternal).domain }}
+    # The load balancers apply the source ranges.
+    - ports:
+        - {port: kafka-external}
+    {{- end }}
     # Consoles and commands query all servers. An empty list would allow all traffic.
     - from:
         - podSelector:

@@ -2,6 +2,7 @@
 {{- $proxy := list . "proxy" }}
 {{- $peers := list . "proxy-peers" }}
 {{- $tls := not .Values.unsafePlaintext }}
+{{- $external := .Values.proxy.kafkaExternal | default dict }}
 apiVersion: v1
 kind: Service
 metadata: {{- include "daybook.objectMeta" $proxy | nindent 2 }}
@@ -27,6 +28,32 @@ spec:
     {{- if .Values.proxy.kafka }}
     - {name: kafka, port: 9092}
     {{- end }}
+{{- end }}
+{{- if $external.domain }}
+{{- range until (int .Values.proxy.replicas) }}
+{{- $pod := printf "%s-%d" (include "daybook.name" $proxy) . }}
+---
+# A Kafka client must reach each proxy at its own address.
+apiVersion: v1
+kind: Service
+metadata:
+  name: {{ $pod }}-external
+  labels: {{- include "daybook.selector" $proxy | nindent 4 }}
+  {{- $hostname := dict "external-dns.alpha.kubernetes.io/hostname" (printf "%s.%s" $pod $external.domain) }}
+  annotations: {{- merge $hostname ($external.annotations | default dict) | toYaml | nindent 4 }}
+spec:
+  type: LoadBalancer
+  # Keeps the address of the client, by which failed logins are limited.
+  externalTrafficPolicy: Local
+  publishNotReadyAddresses: true
+  {{- with $external.sourceRanges }}
+  loadBalancerSourceRanges: {{- toYaml . | nindent 4 }}
+  {{- end }}
+  selector: {{- include "daybook.selector" $proxy | nindent 4 }}
+    statefulset.kubernetes.io/pod-name: {{ $pod }}
+  ports:
+    - {name: kafka-external, port: 9094}
+{{- end }}
 {{- end }}
 ---
 {{ include "daybook.disruptionBudget" $proxy }}
@@ -63,6 +90,10 @@ spec:
               {{- else }}
               valueFrom: {fieldRef: {fieldPath: status.podIP}}
               {{- end }}
+            {{- with $external.domain }}
+            - {name: DAYBOOK_PROXY_KAFKA_EXTERNAL_PORT, value: "9094"}
+            - {name: DAYBOOK_PROXY_KAFKA_EXTERNAL_ADVERTISED, value: "$(POD).{{ . }}:9094"}
+            {{- end }}
             {{- if .Values.bookie.zoneAware }}
             {{- include "daybook.clientZoneVariables" . | nindent 12 }}
             {{- end }}
@@ -70,6 +101,9 @@ spec:
             - {name: http, containerPort: 3180}
             {{- if .Values.proxy.kafka }}
             - {name: kafka, containerPort: 9092}
+            {{- end }}
+            {{- if $external.domain }}
+            - {name: kafka-external, containerPort: 9094}
             {{- end }}
             - {name: admin, containerPort: 8080}
           {{- include "daybook.probes" . | nindent 10 }}

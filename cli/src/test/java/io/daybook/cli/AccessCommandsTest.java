@@ -15,6 +15,7 @@ import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -101,6 +102,62 @@ class AccessCommandsTest {
                     ran -> ran.err().contains("revoked"));
             denied(refused, "was revoked");
         }
+    }
+
+    @Test
+    void grantsPrefixesAndTheSecurityPermissionOnlyByName() {
+        try (EmbeddedBookies cluster = EmbeddedBookies.start(1)) {
+            access(cluster, "allow", "root").assertSucceeded(0);
+            access(cluster, "allow", "admin", "--to", "security").assertSucceeded(0);
+            access(cluster, "allow", "app", "--prefix", "billing-", "--to", "read")
+                    .assertSucceeded(0);
+
+            assertThat(access(cluster, "list", "-o", "json").lines())
+                    .hasSize(3)
+                    .contains(
+                            "{\"principal\":\"app\",\"streams\":\"prefix billing-\",\"permissions\":\"read\"}",
+                            "{\"principal\":\"admin\",\"streams\":\"none\",\"permissions\":\"security\"}");
+            access(cluster, "allow", "app", "--prefix", "").assertFailed(ExitCode.USAGE, "empty");
+            access(cluster, "allow", "app", "--prefix", "a", "--streams", "b").assertFailed(ExitCode.USAGE, "--prefix");
+            access(cluster, "allow", "app", "--streams", "b", "--to", "security")
+                    .assertFailed(ExitCode.USAGE, "whole namespace");
+            access(cluster, "deny", "app", "--streams", "billing-").assertFailed(ExitCode.NOT_FOUND, "billing-");
+            access(cluster, "delete-acls", "User:app", "--yes").assertFailed(ExitCode.NOT_FOUND, "no ACL");
+            access(cluster, "deny", "app", "--prefix", "billing-").assertSucceeded(0);
+            assertThat(access(cluster, "deny", "admin").assertSucceeded(0).text())
+                    .doesNotContain("security", "billing-");
+            assertThat(access(cluster, "allow", "app", "--streams", "team-*").err())
+                    .contains("--prefix team-");
+        }
+    }
+
+    @Test
+    void setsAPasswordFromAPrivateFile(@TempDir Path directory) throws IOException {
+        Path file = Files.writeString(directory.resolve("password"), "\uFEFF pencil \r\n");
+        String[] set = {"user", "set", "alice", "--password-file", file.toString()};
+        try (EmbeddedBookies cluster = EmbeddedBookies.start(1)) {
+            Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-r--r--"));
+            access(cluster, set).assertFailed(ExitCode.USAGE, "chmod 600");
+            Files.setPosixFilePermissions(file, PosixFilePermissions.fromString("rw-------"));
+            access(cluster, set).assertSucceeded(0);
+            assertThat(access(cluster, "user", "list").text())
+                    .contains("alice", "SCRAM-SHA-256,SCRAM-SHA-512")
+                    .doesNotContain("pencil");
+
+            Files.writeString(file, "one\ntwo\n");
+            access(cluster, set).assertFailed(ExitCode.USAGE, "several lines");
+            access(cluster, "user", "set", "alice").assertFailed(ExitCode.USAGE, "--password-file");
+            access(cluster, "user", "delete", "alice").assertFailed(ExitCode.USAGE, "--yes");
+            access(cluster, "user", "delete", "alice", "--yes").assertSucceeded(0);
+            access(cluster, "user", "delete", "alice", "--yes").assertFailed(ExitCode.NOT_FOUND, "alice");
+        }
+    }
+
+    private static CommandOutcome access(EmbeddedBookies cluster, String... words) {
+        return CommandOutcome.daybook(
+                Stream.of(List.of("access"), List.of(words), List.of("--metadata=" + cluster.uri()))
+                        .flatMap(List::stream)
+                        .toArray(String[]::new));
     }
 
     /**

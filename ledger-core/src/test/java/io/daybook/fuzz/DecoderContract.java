@@ -45,7 +45,7 @@ public abstract class DecoderContract {
     Stream<DynamicTest> acceptsOrRejectsCoverageGuidedInputs() throws Exception {
         List<Target> chosen = chosen().toList();
         long share =
-                Soak.share(5).toSeconds() * GuidedRuns.PARALLELISM / Math.max(GuidedRuns.PARALLELISM, chosen.size());
+                Soak.share(4).toSeconds() * GuidedRuns.PARALLELISM / Math.max(GuidedRuns.PARALLELISM, chosen.size());
         GuidedRuns runs =
                 new GuidedRuns(targets, chosen, NumberProperty.asInt("fuzz.seconds", (int) Math.max(1, share)));
         return chosen.stream().map(target -> dynamicTest(target.name(), () -> runs.await(target)));

@@ -32,6 +32,7 @@ public interface ProcessRegistry {
      * @param silent whether a challenge for its silence is pending
      * @param onProbation whether it has recently returned from an eviction
      * @param zone the zone in which it runs, or the empty string
+     * @param kafkaExternalAddress the {@code host:port} of its external listener for Kafka clients, or the empty string
      * @hidden
      */
     record Registration(
@@ -43,7 +44,22 @@ public interface ProcessRegistry {
             boolean evictable,
             boolean silent,
             boolean onProbation,
-            String zone) {
+            String zone,
+            String kafkaExternalAddress) {
+        /** Creates the registration of a process without an external listener. */
+        public Registration(
+                String address,
+                String kafkaAddress,
+                boolean draining,
+                long createdMillis,
+                String instanceId,
+                boolean evictable,
+                boolean silent,
+                boolean onProbation,
+                String zone) {
+            this(address, kafkaAddress, draining, createdMillis, instanceId, evictable, silent, onProbation, zone, "");
+        }
+
         /** Creates the registration of a process that cannot be evicted, and whose id is unknown. */
         public Registration(String address, String kafkaAddress, boolean draining, long createdMillis) {
             this(address, kafkaAddress, draining, createdMillis, "", false, false, false, "");
@@ -116,6 +132,9 @@ public interface ProcessRegistry {
      * @param kafkaAddress the advertised {@code host:port}
      */
     CompletableFuture<Void> publishKafkaAddress(String kafkaAddress);
+
+    /** Adds the advertised {@code host:port} of the external listener for Kafka clients to the registration. */
+    CompletableFuture<Void> publishKafkaExternalAddress(String kafkaAddress);
 
     /** Adds the zone in which this process runs to its registration. */
     CompletableFuture<Void> publishZone(String zone);

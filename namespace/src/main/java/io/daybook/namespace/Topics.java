@@ -69,6 +69,15 @@ public interface Topics {
         return partition == 0 ? topic : topic + "/" + partition;
     }
 
+    /** Returns the topic of which a stream would be a partition, judging only by its name; or else that name. */
+    static String topicName(String stream) {
+        int slash = stream.indexOf('/');
+        String index = slash < 0 ? "" : stream.substring(slash + 1);
+        boolean partition =
+                !index.isEmpty() && index.charAt(0) != '0' && index.chars().allMatch(c -> c >= '0' && c <= '9');
+        return partition ? stream.substring(0, slash) : stream;
+    }
+
     /** Returns the topic with a name. */
     CompletableFuture<TopicInfo> find(String name);
 

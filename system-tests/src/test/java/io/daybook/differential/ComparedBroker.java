@@ -5,16 +5,23 @@ import java.io.DataInputStream;
 import java.io.IOException;
 import java.net.Socket;
 import java.nio.ByteBuffer;
+import java.security.NoSuchAlgorithmException;
 import java.util.HashMap;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import javax.security.auth.callback.Callback;
+import javax.security.auth.callback.NameCallback;
+import javax.security.auth.callback.PasswordCallback;
+import javax.security.sasl.SaslClient;
 import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.message.InitProducerIdRequestData;
 import org.apache.kafka.common.message.InitProducerIdResponseData;
 import org.apache.kafka.common.message.MetadataRequestData;
 import org.apache.kafka.common.message.MetadataRequestData.MetadataRequestTopic;
 import org.apache.kafka.common.message.MetadataResponseData;
+import org.apache.kafka.common.message.SaslAuthenticateRequestData;
+import org.apache.kafka.common.message.SaslHandshakeRequestData;
 import org.apache.kafka.common.protocol.ApiKeys;
 import org.apache.kafka.common.protocol.ApiMessage;
 import org.apache.kafka.common.protocol.Errors;
@@ -22,6 +29,9 @@ import org.apache.kafka.common.requests.AbstractResponse;
 import org.apache.kafka.common.requests.FetchResponse;
 import org.apache.kafka.common.requests.RequestHeader;
 import org.apache.kafka.common.requests.RequestUtils;
+import org.apache.kafka.common.requests.SaslAuthenticateResponse;
+import org.apache.kafka.common.security.scram.internals.ScramMechanism;
+import org.apache.kafka.common.security.scram.internals.ScramSaslClient;
 
 /** A connection to one of the two brokers, with the ids that this broker has issued. For one thread at a time. */
 final class ComparedBroker implements AutoCloseable {
@@ -65,6 +75,35 @@ final class ComparedBroker implements AutoCloseable {
 
     String address() {
         return address;
+    }
+
+    /** Authenticates the connection with SCRAM, and returns whether the broker has accepted the password. */
+    boolean logIn(String mechanism, String user, String password) throws IOException, NoSuchAlgorithmException {
+        callOnce(new SaslHandshakeRequestData().setMechanism(mechanism), 1);
+        SaslClient client = new ScramSaslClient(ScramMechanism.forMechanismName(mechanism), callbacks -> {
+            for (Callback callback : callbacks) {
+                if (callback instanceof NameCallback name) {
+                    name.setName(user);
+                } else if (callback instanceof PasswordCallback secret) {
+                    secret.setPassword(password.toCharArray());
+                }
+            }
+        });
+        byte[] message = client.evaluateChallenge(new byte[0]);
+        while (!client.isComplete()) {
+            var response =
+                    (SaslAuthenticateResponse) callOnce(new SaslAuthenticateRequestData().setAuthBytes(message), 2);
+            if (response.error() != Errors.NONE) {
+                return false;
+            }
+            message = client.evaluateChallenge(response.saslAuthBytes());
+        }
+        return true;
+    }
+
+    /** Sets the ids of topics that this connection may not describe. */
+    void setTopicIds(Map<String, Uuid> ids) {
+        topicIds.putAll(ids);
     }
 
     void reconnect() throws IOException {

@@ -6,11 +6,16 @@ import java.util.Arrays;
 public enum ListedDifference {
     TRANSACTIONS("There are no transactions", absentCalls(".*(TXN|TRANSACTIONS).*")),
     OTHER_GROUPS("Share groups, streams groups", absentCalls(".*SHARE_.*|STREAMS_GROUP_.*")),
-    CREDENTIALS("SCRAM, Kerberos, delegation tokens", absentCalls(".*_SCRAM_CREDENTIALS|.*_DELEGATION_TOKEN")),
+    CREDENTIALS("Kerberos, delegation tokens", absentCalls(".*_DELEGATION_TOKEN")),
+    /** {@link AclSequence} creates no such ACL. */
+    ACL_HOSTS("ACLs for one host", ""),
+    /** {@link AclSequence} denies nothing to all principals that its administrator needs. */
+    SUPER_USERS("has no super users", ""),
+    /** {@link AclCalls} compares only the operations that Daybook has. */
+    AUTHORIZED_OPERATIONS("authorized operations of groups and the cluster", ""),
     ADMIN_CALLS(
-            "calls for ACLs, quota changes, producer state, config resources and paged topic descriptions",
-            absentCalls(
-                    ".*_ACLS|ALTER_CLIENT_QUOTAS|DESCRIBE_PRODUCERS|LIST_CONFIG_RESOURCES|DESCRIBE_TOPIC_PARTITIONS")),
+            "calls for quota changes, producer state, config resources and paged topic descriptions",
+            absentCalls("ALTER_CLIENT_QUOTAS|DESCRIBE_PRODUCERS|LIST_CONFIG_RESOURCES|DESCRIBE_TOPIC_PARTITIONS")),
     REPLICA_CALLS(
             "calls that manage replicas, leaders and controllers",
             absentCalls("ALTER_REPLICA_LOG_DIRS|ELECT_LEADERS|.*_RAFT_VOTER|DESCRIBE_QUORUM"

@@ -27,6 +27,9 @@ class ChartValuesTest {
                 PLAINTEXT + ",bookie.settings.unsafe-plaintext=false | needs TLS",
                 PLAINTEXT + ",proxy.settings.admin.port=9090 | need the default ports",
                 PLAINTEXT + ",proxy.settings.kafka.port=9093 | use the value proxy.kafka",
+                PLAINTEXT + ",proxy.kafkaExternal.domain=kafka.example | needs TLS",
+                CERT_MANAGER + ",proxy.kafkaExternal.sourceRanges[0]=10.0.0.0/8 | without a domain",
+                CERT_MANAGER + ",proxy.settings.kafka.external.port=9094 | set proxy.kafkaExternal.domain",
                 PLAINTEXT + ",bookie.settings.id=b1 | for each pod",
                 PLAINTEXT + ",bookie.zoneAware=true,bookie.settings.labels=zone=a | remove the zone",
                 PLAINTEXT + ",bookie.zoneAware=true,client.settings.zone=a | remove the zone",
@@ -67,6 +70,24 @@ class ChartValuesTest {
         assertThat(chart.all("ConfigMap").toString()).contains("port: 9092");
         assertThat(RenderedChart.of(CERT_MANAGER, "proxy.kafka=false").toString())
                 .doesNotContain("port: 9092", ":9092");
+    }
+
+    @Test
+    void givesEachProxyAnExternalKafkaAddressOnlyOnRequest() throws Exception {
+        assertThat(RenderedChart.of(CERT_MANAGER).toString()).doesNotContain("LoadBalancer", "9094");
+
+        RenderedChart chart = RenderedChart.of(
+                CERT_MANAGER,
+                "proxy.kafkaExternal.domain=kafka.example,proxy.kafkaExternal.sourceRanges[0]=10.0.0.0/8");
+
+        for (String pod : new String[] {"try-proxy-0", "try-proxy-1"}) {
+            JsonNode service = chart.named(pod + "-external", "Service");
+            assertThat(service.at("/spec/selector").toString()).contains(pod);
+            assertThat(service.toString()).contains(pod + ".kafka.example", "10.0.0.0/8");
+        }
+        assertThat(chart.named("try-proxy", "StatefulSet").toString()).contains("$(POD).kafka.example:9094");
+        assertThat(chart.named("try-proxy", "Certificate").toString()).contains("*.kafka.example");
+        assertThat(chart.all("NetworkPolicy").toString()).contains("kafka-external");
     }
 
     @Test

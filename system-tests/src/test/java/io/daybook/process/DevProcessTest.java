@@ -52,8 +52,16 @@ class DevProcessTest {
         }
 
         String origin = "http://localhost:5173";
-        try (DaybookProcess dev =
-                startDev(directory, "--data", data.toString(), "--set", "proxy.cors.origins=" + origin)) {
+        try (DaybookProcess dev = startDev(
+                directory,
+                "--data",
+                data.toString(),
+                "--set",
+                "proxy.cors.origins=" + origin,
+                "--set",
+                "proxy.kafka.external.port=0",
+                "--set",
+                "proxy.kafka.external.advertised=localhost:9094")) {
             String streams = "http://" + field(dev.awaitReady(), "http") + "/v1/streams";
             assertThat(get(HttpRequest.newBuilder(URI.create(streams)).header("Origin", origin)))
                     .as("the proxy applies its settings")

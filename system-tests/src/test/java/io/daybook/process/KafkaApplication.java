@@ -21,8 +21,8 @@ import java.util.Map;
  *       {@code assigned} after each rebalance, and {@code received PARTITION OFFSET KEY} for each record.
  * </ul>
  *
- * <p>Any other output is a failure. The environment has the {@code NAME} of the topic and the group, the {@code VALUE}
- * of all records, and the {@code BROKERS}, the certificate {@code AUTHORITY} and the {@code TOKEN} for connections.
+ * <p>Any other output is a failure. The environment has the {@code NAME} of the topic, group and user, the {@code VALUE}
+ * of all records, and the {@code BROKERS}, the certificate {@code AUTHORITY} and the {@code PASSWORD} for connections.
  *
  * <p>Thread safety: belongs to the thread of the test.
  */

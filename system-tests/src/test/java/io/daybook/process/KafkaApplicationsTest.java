@@ -2,8 +2,6 @@ package io.daybook.process;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.daybook.bookie.embedded.EmbeddedBookies;
-import io.daybook.cli.CommandOutcome;
 import io.daybook.suite.Programs;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -14,14 +12,18 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.TimeUnit;
-import java.util.stream.Collectors;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.TopicDescription;
 import org.apache.kafka.clients.consumer.OffsetAndMetadata;
 import org.apache.kafka.common.Node;
 import org.apache.kafka.common.TopicPartition;
+import org.apache.kafka.common.acl.AclBinding;
+import org.apache.kafka.common.acl.AclOperation;
+import org.apache.kafka.common.resource.PatternType;
+import org.apache.kafka.common.resource.ResourceType;
 import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -31,7 +33,7 @@ import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Runs an application each of Spring Kafka, librdkafka, kafkajs and sarama against three proxies with TLS and SASL.
+ * Runs an application each of Spring Kafka, librdkafka, kafkajs and sarama against three proxies with TLS, SCRAM and ACLs.
  * The clients keep their default timeouts, retries and size limits.
  */
 @Tag("kafka")
@@ -62,8 +64,9 @@ final class KafkaApplicationsTest {
     void administerProduceAndConsumeSlowlyAcrossTheKillOfAProxy() throws Exception {
         Map<String, Tool> programs = new TreeMap<>(
                 Map.of(SPRING, spring(), "librdkafka", librdkafka(), "kafkajs", kafkaJs(), "sarama", sarama()));
-        Map<String, String> connection = startCluster();
-        Admin admin = resources.own(admin(connection));
+        SecuredProxies cluster = resources.own(new SecuredProxies(directory));
+        Map<String, String> connection = startCluster(cluster, programs.keySet());
+        Admin admin = resources.own(Admin.create(cluster.settings("admin")));
         for (Map.Entry<String, Tool> program : programs.entrySet()) {
             applications.add(
                     resources.own(new KafkaApplication(program.getKey(), program.getValue(), connection, directory)));
@@ -129,57 +132,31 @@ final class KafkaApplicationsTest {
         Programs.require(
                 Files.exists(Path.of("/usr/share/gocode/src/github.com/Shopify/sarama")),
                 "golang-github-shopify-sarama-dev is not installed");
+        Programs.require(
+                Files.exists(Path.of("/usr/share/gocode/src/github.com/xdg-go/scram")),
+                "golang-github-xdg-go-scram-dev is not installed");
         Tool.of("env", "GO111MODULE=off", "GOPATH=/usr/share/gocode", "CGO_ENABLED=0", "go")
                 .run("build", "-o", path("sarama"), SOURCES + "application.go")
                 .succeeded();
         return Tool.of(path("sarama"));
     }
 
-    /** Starts the bookies and the proxies, and returns the environment with which an application connects. */
-    private Map<String, String> startCluster() throws Exception {
-        String metadata = resources.own(EmbeddedBookies.start(3)).uri().toString();
-        String authority = path("tls/authority.pem");
-        String key = path("tokens.key");
-        daybook("access", "key", key);
-        String permissions = "create,truncate,append,read,cursor";
-        daybook("access", "allow", "app", "--to", permissions, "--metadata", metadata);
-        for (String name : List.of("p1", "p2", "p3")) {
-            daybook("tls", "init", path("tls"), "proxy/" + name + "@127.0.0.1");
-            proxies.add(resources.own(new KafkaProxyProcess(
-                    directory.resolve(name + ".log"),
-                    metadata,
-                    "proxy.tls.certificate=" + path("tls/proxy-" + name + ".pem"),
-                    "proxy.tls.authorities=" + authority,
-                    "proxy.tokens.keys=" + key + ".pub")));
+    /**
+     * Starts the bookies and the proxies, and returns the environment with which an application connects. Each
+     * application has a user, with ACLs for only its topic and its group.
+     */
+    private Map<String, String> startCluster(SecuredProxies cluster, Set<String> names) throws Exception {
+        cluster.start();
+        proxies.addAll(cluster.proxies);
+        List<AclBinding> acls = new ArrayList<>();
+        for (String name : names) {
+            cluster.addUser(name);
+            acls.add(SecuredProxies.allow(name, AclOperation.ALL, ResourceType.TOPIC, PatternType.LITERAL, name));
+            acls.add(SecuredProxies.allow(name, AclOperation.READ, ResourceType.GROUP, PatternType.LITERAL, name));
         }
-        String brokers = proxies.stream().map(KafkaProxyProcess::kafkaAddress).collect(Collectors.joining(","));
-        String token = daybook("access", "token", "app", "--key", key, "--for", "1h");
-        return Map.of("BROKERS", brokers, "AUTHORITY", authority, "TOKEN", token);
-    }
-
-    private static Admin admin(Map<String, String> connection) {
-        String login =
-                "org.apache.kafka.common.security.plain.PlainLoginModule required username='token' password='%s';"
-                        .formatted(connection.get("TOKEN"));
-        return Admin.create(Map.of(
-                "bootstrap.servers",
-                connection.get("BROKERS"),
-                "security.protocol",
-                "SASL_SSL",
-                "ssl.truststore.type",
-                "PEM",
-                "ssl.truststore.location",
-                connection.get("AUTHORITY"),
-                "sasl.mechanism",
-                "PLAIN",
-                "sasl.jaas.config",
-                login));
-    }
-
-    private static String daybook(String... arguments) {
-        CommandOutcome outcome = CommandOutcome.daybook(arguments);
-        assertThat(outcome.code()).as(outcome.err()).isZero();
-        return outcome.text().strip();
+        cluster.createAcls(acls);
+        return Map.of(
+                "BROKERS", cluster.brokers(), "AUTHORITY", cluster.authority(), "PASSWORD", SecuredProxies.PASSWORD);
     }
 
     private String path(String name) {

@@ -7,6 +7,7 @@ import io.daybook.benchmarks.compare.KafkaCluster;
 import io.daybook.benchmarks.compare.ReleaseDownload;
 import io.daybook.benchmarks.compare.StockRelease.Product;
 import io.daybook.bookie.embedded.EmbeddedBookies;
+import io.daybook.differential.AclSequence;
 import io.daybook.differential.CallSequence;
 import io.daybook.differential.EdgeCases;
 import io.daybook.differential.ListedDifference;
@@ -20,6 +21,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.LongStream;
+import org.apache.kafka.clients.admin.Admin;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -29,6 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** Compares a proxy process with a stock Kafka broker. Only the differences that the manual lists are permitted. */
 final class KafkaDifferentialTest {
     private static final int FIXED_SEEDS = 4;
+    private static final int FIXED_ACL_SEEDS = 8;
     private static final String NEVER_MILLIS = Long.toString(Duration.ofDays(20).toMillis());
 
     // Kafka's defaults for a single node, without the background tasks that delete data at unpredictable times.
@@ -45,6 +48,11 @@ final class KafkaDifferentialTest {
     @FunctionalInterface
     private interface WithBrokers {
         void run(String kafka, KafkaProxyProcess proxy) throws Exception;
+    }
+
+    @FunctionalInterface
+    private interface WithAuthorizers {
+        void run(AclSequence.Side kafka, AclSequence.Side daybook) throws Exception;
     }
 
     @TempDir(cleanup = CleanupMode.ON_SUCCESS)
@@ -98,9 +106,48 @@ final class KafkaDifferentialTest {
     @Timeout(value = 1, unit = TimeUnit.DAYS)
     void freshSeedsShowOnlyListedDifferences() throws Exception {
         Duration duration = Duration.ofSeconds(
-                NumberProperty.asLong("daybook.seconds", Soak.share(3).toSeconds()));
+                NumberProperty.asLong("daybook.seconds", Soak.share(2).toSeconds()));
         withBrokers(
                 (kafka, proxy) -> Soak.repeat("KafkaDifferentialTest", duration, seed -> compare(seed, kafka, proxy)));
+    }
+
+    @Test
+    @Tag("kafka")
+    @Timeout(value = 15, unit = TimeUnit.MINUTES)
+    void fixedSeedsAllowAndDenyTheSame() throws Exception {
+        long first = NumberProperty.asSeed("daybook.seed", 1);
+        withAuthorizers((kafka, daybook) -> assertAll(LongStream.range(first, first + FIXED_ACL_SEEDS)
+                .mapToObj(seed -> () -> AclSequence.compare(seed, kafka, daybook))));
+    }
+
+    @Test
+    @Tag("soak")
+    @Timeout(value = 1, unit = TimeUnit.DAYS)
+    void freshSeedsAllowAndDenyTheSame() throws Exception {
+        Duration duration = Duration.ofSeconds(
+                NumberProperty.asLong("daybook.seconds", Soak.share(1).toSeconds()));
+        withAuthorizers((kafka, daybook) ->
+                Soak.repeat("KafkaDifferentialTest", duration, seed -> AclSequence.compare(seed, kafka, daybook)));
+    }
+
+    private void withAuthorizers(WithAuthorizers test) throws Exception {
+        System.out.println("KafkaDifferentialTest: the brokers log to " + directory);
+        try (var kafka = new AuthorizingKafka(directory);
+                var bookies = EmbeddedBookies.start(3)) {
+            kafka.start();
+            String metadata = bookies.uri().toString();
+            SecuredProxies.daybook("access", "allow", "admin", "--metadata", metadata);
+            SecuredProxies.daybook("access", "allow", "admin", "--to", "security", "--metadata", metadata);
+            SecuredProxies.addUser("admin", metadata);
+            try (var proxy = new KafkaProxyProcess(directory.resolve("proxy.log"), metadata, "proxy.kafka.sasl=true");
+                    Admin onKafka = Admin.create(kafka.adminSettings());
+                    Admin onDaybook = Admin.create(SecuredProxies.login(
+                            proxy.kafkaAddress(), "SCRAM-SHA-512", "admin", SecuredProxies.PASSWORD))) {
+                test.run(
+                        new AclSequence.Side(kafka.address(), onKafka),
+                        new AclSequence.Side(proxy.kafkaAddress(), onDaybook));
+            }
+        }
     }
 
     private void compareSeeds(long first, String kafka, KafkaProxyProcess proxy) {

@@ -318,8 +318,7 @@ public final class ArchiveRestore {
                 .stopCollection(loop)
                 .thenCompose(done -> new LedgerIdGenerator(store, store.cluster()).advancePast(highestLedger, loop))
                 .thenCompose(firstFree -> features.changePolicy(policy -> beginFilling(policy, restore, settings)))
-                .thenCompose(stored -> new AccessStore(store, layout, loop)
-                        .addAll(settings.getRulesList(), settings.getRevocationsList()))
+                .thenCompose(stored -> new AccessStore(store, layout, loop).addAll(plan.access()))
                 .thenCompose(
                         done -> plan.offsets().isEmpty() ? loop.completed(0) : groups.addMissingOffsets(plan.offsets()))
                 .thenCompose(added -> createStreams(plan, restore.getPhase() == Phase.FILLING))

@@ -5,6 +5,8 @@ import io.daybook.backup.Reporter;
 import io.daybook.base.exec.Async;
 import io.daybook.base.exec.Promise;
 import io.daybook.namespace.Topics;
+import io.daybook.namespace.access.RestoredAccess;
+import io.daybook.namespace.access.StreamRules;
 import io.daybook.namespace.archive.ArchiveCatalog;
 import io.daybook.namespace.archive.ArchivedChain;
 import io.daybook.namespace.retention.NamespaceObject;
@@ -53,6 +55,7 @@ final class ArchiveRestorePlan {
     private final SortedSet<String> unmarked = new TreeSet<>();
     private final SortedMap<StreamId, List<ArchiveGroupOffset>> offsets = new TreeMap<>();
     private ArchiveNamespace namespace = ArchiveNamespace.getDefaultInstance();
+    private StreamRules access = StreamRules.NONE;
     private List<List<RestoredStream>> topics = List.of();
 
     /** Whether an {@code info} is from a release that always writes the object {@code namespace} too. */
@@ -76,6 +79,7 @@ final class ArchiveRestorePlan {
         return plan.readObjects(reporter).thenApply(done -> {
             plan.checkListedStreams();
             plan.addBackup();
+            plan.addAccess();
             plan.joinTopics();
             plan.addOffsets();
             return plan;
@@ -178,7 +182,7 @@ final class ArchiveRestorePlan {
         if (backup == null) {
             return;
         }
-        boolean backupIsNewer = backup.startedMillis() > namespace.getWrittenMs();
+        boolean backupIsNewer = isBackupNewer();
         Set<Long> listed = new HashSet<>(namespace.getStreamIdsList());
         SortedSet<String> unarchived = new TreeSet<>();
         for (Map.Entry<StreamId, StreamRecord> each : backup.streams().entrySet()) {
@@ -207,15 +211,19 @@ final class ArchiveRestorePlan {
             warnings.add("%d streams of the backup are not in the archive, and have lost all their records: %s"
                     .formatted(unarchived.size(), firstNames(unarchived)));
         }
-        ArchiveNamespace.Builder merged =
-                namespace.toBuilder().addAllRevocations(backup.access().getRevocationsList());
-        if (backupIsNewer) {
-            merged.clearRules().addAllRules(backup.access().getRulesList());
-            if (backup.policy().hasDefaults()) {
-                merged.setDefaults(backup.policy().getDefaults());
-            }
+        if (backupIsNewer && backup.policy().hasDefaults()) {
+            namespace = namespace.toBuilder()
+                    .setDefaults(backup.policy().getDefaults())
+                    .build();
         }
-        namespace = merged.build();
+    }
+
+    private boolean isBackupNewer() {
+        return backup != null && backup.startedMillis() > namespace.getWrittenMs();
+    }
+
+    private void addAccess() {
+        access = RestoredAccess.of(namespace, backup == null ? null : backup.access(), isBackupNewer(), warnings::add);
     }
 
     private void joinTopics() {
@@ -298,7 +306,11 @@ final class ArchiveRestorePlan {
         return topics;
     }
 
-    /** Returns the defaults, rules and revocations. */
+    StreamRules access() {
+        return access;
+    }
+
+    /** Returns the archive's object {@code namespace}, with the defaults to restore. */
     ArchiveNamespace namespace() {
         return namespace;
     }

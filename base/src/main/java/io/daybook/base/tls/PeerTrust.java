@@ -74,7 +74,7 @@ final class PeerTrust extends X509ExtendedTrustManager {
     @Override
     public void checkClientTrusted(X509Certificate[] chain, String type, SSLEngine engine) throws CertificateException {
         delegateFor(chain).checkClientTrusted(chain, type, engine);
-        String problem = identityRequired.contains(engine) ? PeerName.identityProblem(chain[0]) : null;
+        String problem = identityRequired.contains(engine) ? PeerName.principalProblem(chain[0]) : null;
         if (problem != null) {
             throw new CertificateException(problem);
         }

@@ -87,6 +87,10 @@ final class SubjectName {
         }
     }
 
+    static boolean hasCommonName(X500Principal subject) {
+        return hierarchy(subject).stream().anyMatch(attribute -> attribute.level() == Level.COMMON_NAME);
+    }
+
     /**
      * Returns the most specific common name, exactly as it is encoded.
      *
@@ -205,7 +209,7 @@ final class SubjectName {
         return unusable(subject, "has a common name (CN) that is not printable text");
     }
 
-    private static TlsException unusable(X500Principal subject, String problem) {
+    static TlsException unusable(X500Principal subject, String problem) {
         return new TlsException(
                 "the certificate has no usable identity: its subject '%s' %s; issue a certificate with one common name, or use 'daybook tls init DIR PEER'"
                         .formatted(subject.getName().replaceAll("\\p{Cc}", "?"), problem),

@@ -5,20 +5,11 @@ import io.daybook.base.config.Secret;
 import io.daybook.base.error.FileReason;
 import io.daybook.base.seam.SecureEntropy;
 import io.daybook.base.time.SystemClock;
-import io.daybook.cli.connection.ConnectedCommand;
-import io.daybook.cli.connection.Connection;
-import io.daybook.cli.connection.NamespaceOptions;
 import io.daybook.cli.output.JsonOutput;
 import io.daybook.cli.output.OutputOptions;
-import io.daybook.cli.output.Table;
 import io.daybook.cli.support.CommandFailure;
 import io.daybook.cli.support.CommandGroup;
 import io.daybook.cli.support.ExitCode;
-import io.daybook.namespace.access.AccessStore;
-import io.daybook.namespace.access.Permission;
-import io.daybook.namespace.access.StreamRules;
-import io.daybook.namespace.access.StreamRules.Revoked;
-import io.daybook.namespace.access.StreamRules.Rule;
 import io.daybook.proxy.access.AccessConfig;
 import io.daybook.proxy.token.KeyFiles;
 import io.daybook.proxy.token.Token;
@@ -33,31 +24,29 @@ import java.nio.file.attribute.FileAttribute;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.time.Instant;
-import java.util.Arrays;
-import java.util.EnumSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.Callable;
-import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
-import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-/** {@code daybook access …}: tokens and access rules for proxies. */
+/** {@code daybook access …}: tokens, users and access rules for proxies. */
 @Command(
         name = "access",
-        description = "Manages the tokens and access rules for clients of proxies.",
+        description = "Manages the tokens, users and access rules for clients of proxies.",
         subcommands = {
             AccessCommand.Keys.class,
             AccessCommand.Issue.class,
-            AccessCommand.ListAll.class,
-            AccessCommand.Allow.class,
-            AccessCommand.Deny.class,
-            AccessCommand.Revoke.class
+            RuleCommands.ListAll.class,
+            RuleCommands.Allow.class,
+            RuleCommands.Deny.class,
+            RuleCommands.Revoke.class,
+            RuleCommands.DeleteAcls.class,
+            UserCommand.class
         })
 public final class AccessCommand extends CommandGroup {
 
@@ -174,171 +163,6 @@ public final class AccessCommand extends CommandGroup {
                         "token %s is valid for %s, until %s".formatted(id, Durations.format(lifetime), expiry));
             }
             return ExitCode.OK;
-        }
-    }
-
-    /** Base class of the commands that read or change the access rules of a namespace, and then print them. */
-    abstract static class RulesCommand extends ConnectedCommand {
-        @Mixin
-        private final NamespaceOptions namespace = new NamespaceOptions();
-
-        @Override
-        protected void check() {
-            namespace.check();
-        }
-
-        @Override
-        protected final int run(Connection connection) {
-            print(run(connection.access(namespace.root, namespace.name)));
-            return ExitCode.OK;
-        }
-
-        /** Runs the command and returns the resulting rules. */
-        abstract StreamRules run(AccessStore store);
-
-        record RuleRow(String principal, String streams, String permissions) {}
-
-        private void print(StreamRules rules) {
-            Table<RuleRow> table = new Table<>(RuleRow.class);
-            for (Rule rule : rules.rules()) {
-                table.add(new RuleRow(
-                        rule.principal(), rule.prefix().isEmpty() ? "all" : rule.prefix(), permissionList(rule)));
-            }
-            for (Revoked revoked : rules.revoked()) {
-                Instant time = Instant.ofEpochMilli(revoked.millis());
-                table.add(
-                        revoked.token().isEmpty()
-                                ? new RuleRow(revoked.principal(), "all", "none for credentials issued until " + time)
-                                : new RuleRow("token " + revoked.token(), "all", "none since " + time));
-            }
-            output.print(table);
-        }
-
-        private static String permissionList(Rule rule) {
-            return Arrays.stream(Permission.values())
-                    .filter(rule.permissions()::contains)
-                    .map(Permission::word)
-                    .collect(Collectors.joining(","));
-        }
-    }
-
-    @Command(
-            name = "list",
-            description = "Lists the rules and revocations. Anything that no rule permits is denied.",
-            footer = {"", "Example: daybook access list -o json"})
-    static final class ListAll extends RulesCommand {
-        @Override
-        StreamRules run(AccessStore store) {
-            return store.read().join();
-        }
-    }
-
-    /** Base class of the commands that change one rule. */
-    abstract static class SingleRuleCommand extends RulesCommand {
-        @Parameters(
-                index = "0",
-                paramLabel = "PRINCIPAL",
-                description = "a token's subject or a certificate's name; '*' for every authenticated caller")
-        private String principal = "";
-
-        @Option(
-                names = "--streams",
-                paramLabel = "NAME",
-                description =
-                        "apply the rule to this stream and the streams below it, such as orders and orders/eu (default: all streams)")
-        private String prefix = "";
-
-        @Option(
-                names = "--to",
-                split = ",",
-                paramLabel = "PERMISSION",
-                description = "comma-separated permissions: ${COMPLETION-CANDIDATES} (default: all)")
-        private Set<Permission> permissions = EnumSet.allOf(Permission.class);
-
-        Rule rule() {
-            return CommandFailure.checkUsage(() -> new Rule(principal, prefix, permissions));
-        }
-
-        @Override
-        protected void check() {
-            super.check();
-            rule();
-        }
-    }
-
-    @Command(
-            name = "allow",
-            description = "Grants permissions to a principal.",
-            footer = {"", "Example: daybook access allow alice --streams orders --to append,read"})
-    static final class Allow extends SingleRuleCommand {
-        @Override
-        StreamRules run(AccessStore store) {
-            return store.allow(rule()).join();
-        }
-    }
-
-    @Command(
-            name = "deny",
-            description =
-                    "Removes permissions from the rule for this principal and these streams. The change takes effect within seconds, also on open sessions.",
-            footer = {"", "Example: daybook access deny alice --streams orders --to append"})
-    static final class Deny extends SingleRuleCommand {
-        @Override
-        StreamRules run(AccessStore store) {
-            Rule removed = rule();
-            if (store.read().join().rules().stream()
-                    .noneMatch(rule -> rule.principal().equals(removed.principal())
-                            && rule.prefix().equals(removed.prefix()))) {
-                throw new CommandFailure(
-                        ExitCode.NOT_FOUND,
-                        "there is no rule for principal %s and %s; see 'daybook access list'"
-                                .formatted(
-                                        removed.principal(),
-                                        removed.prefix().isEmpty() ? "all streams" : "streams " + removed.prefix()));
-            }
-            return store.deny(removed).join();
-        }
-    }
-
-    @Command(
-            name = "revoke",
-            description = "Revokes tokens. The revocation takes effect within seconds, also on open sessions.",
-            footer = {"", "Example: daybook access revoke --principal alice"})
-    static final class Revoke extends RulesCommand {
-        @ArgGroup(multiplicity = "1")
-        private Selection selection = new Selection();
-
-        /** The tokens to revoke. Exactly one of the options is given. */
-        static final class Selection {
-            @Option(names = "--token", paramLabel = "ID", description = "revoke the token with this id")
-            private @Nullable String token;
-
-            @Option(
-                    names = "--principal",
-                    paramLabel = "NAME",
-                    description = "revoke all tokens and certificates issued to this principal so far")
-            private @Nullable String principal;
-        }
-
-        @Override
-        protected void check() {
-            super.check();
-            if (selection.token != null && selection.token.isBlank()
-                    || selection.principal != null && selection.principal.isBlank()) {
-                throw new CommandFailure(
-                        ExitCode.USAGE,
-                        "%s is empty; specify what to revoke"
-                                .formatted(selection.token == null ? "--principal" : "--token"));
-            }
-        }
-
-        @Override
-        StreamRules run(AccessStore store) {
-            return store.revoke(new Revoked(
-                            selection.token == null ? "" : selection.token,
-                            selection.principal == null ? "" : selection.principal,
-                            SystemClock.INSTANCE.millis()))
-                    .join();
         }
     }
 }

@@ -361,6 +361,8 @@ public final class DevCommand implements Callable<Integer> {
                 chosen.storage().directories().get(0).toString());
         flags.put("metadata.uri", chosen.metadata().toString());
         flags.put("memory", chosen.memory().toString());
+        // The proxy's settings are validated here too, and some of them need its Kafka port.
+        flags.put("proxy.kafka.port", "0");
         if (certificates != null) {
             flags.putAll(certificates.nextBookieSettings(chosen.layout()));
         }

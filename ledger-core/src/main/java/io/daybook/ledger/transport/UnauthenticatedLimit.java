@@ -68,7 +68,8 @@ public final class UnauthenticatedLimit {
         open.computeIfPresent(source(address), (source, count) -> count == 1 ? null : count - 1);
     }
 
-    private static String source(String address) {
+    /** Returns the name under which an address is limited. One host can use all addresses of an IPv6 network. */
+    public static String source(String address) {
         byte[] bytes = NetUtil.createByteArrayFromIpAddressString(address);
         return bytes == null || bytes.length == 4 ? address : Arrays.toString(Arrays.copyOf(bytes, 8));
     }

@@ -16,23 +16,26 @@ import io.daybook.namespace.access.StreamRules.Revoked;
 import io.daybook.namespace.access.StreamRules.Rule;
 import io.daybook.namespace.metadata.NamespaceLayout;
 import io.daybook.namespace.metadata.NodeContent;
+import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
 import io.daybook.stream.metadata.Outages;
 import io.daybook.stream.metadata.proto.AccessRecord;
-import io.daybook.stream.metadata.proto.AccessRule;
-import io.daybook.stream.metadata.proto.Revocation;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.EnumSet;
-import java.util.LinkedHashSet;
+import java.util.Collection;
 import java.util.List;
-import java.util.Set;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.Consumer;
+import java.util.function.Predicate;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stores the access rules of one namespace in the metadata store.
+ * Stores the access rules, ACLs and users of one namespace in the metadata store.
  *
  * <p>Thread safety: all methods may be called from any thread. Promises complete and listeners run on the loop.
  */
@@ -46,92 +49,113 @@ public final class AccessStore {
     /** Revocations are dropped after this time, which is longer than any token is valid. */
     private static final long REVOCATION_LIFETIME_MILLIS = Duration.ofDays(400).toMillis();
 
+    /** ACLs and users leave part of a node's 1 MiB free, so that rules and revocations can still be added. */
+    private static final int GROWTH_BYTES_MAX = 900_000;
+
+    private record Decoded(AccessRecord record, StreamRules rules) {}
+
     private final MetaStore store;
     private final String path;
     private final String bindingPath;
     private final Loop loop;
+
+    // Both are confined to the loop.
+    private Decoded decoded = new Decoded(AccessRecord.getDefaultInstance(), StreamRules.NONE);
+    private Promise<Boolean> lastUpdate;
 
     public AccessStore(MetaStore store, NamespaceLayout layout, Loop loop) {
         this.store = store;
         this.path = layout.access();
         this.bindingPath = layout.cluster();
         this.loop = loop;
+        this.lastUpdate = loop.completed(true);
     }
 
     public Promise<StreamRules> read() {
-        return readNode().thenApply(StreamRules::of);
+        return store.getLinearizable(path, loop).thenApply(node -> decode(parse(node)));
     }
 
     /** Adds permissions to the rule with the same principal and prefix, and completes with the new rules. */
     public Promise<StreamRules> allow(Rule added) {
-        return changeRule(added, before -> {
-            before.addAll(added.permissions());
-            return before;
-        });
+        return change(rules -> rules.withPermissions(added, true));
     }
 
     /** Removes permissions from the rule with the same principal and prefix, and completes with the new rules. */
     public Promise<StreamRules> deny(Rule removed) {
-        return changeRule(removed, before -> {
-            before.removeAll(removed.permissions());
-            return before;
-        });
+        return change(rules -> rules.withPermissions(removed, false));
     }
 
-    private Promise<StreamRules> changeRule(Rule changed, UnaryOperator<Set<Permission>> change) {
-        return change(accessRecord -> {
-            List<Rule> rules = new ArrayList<>();
-            Set<Permission> permissions = EnumSet.noneOf(Permission.class);
-            for (Rule rule : StreamRules.of(accessRecord.build()).rules()) {
-                if (rule.principal().equals(changed.principal())
-                        && rule.prefix().equals(changed.prefix())) {
-                    permissions.addAll(rule.permissions());
-                } else {
-                    rules.add(rule);
-                }
-            }
-            Set<Permission> after = change.apply(permissions);
-            if (!after.isEmpty()) {
-                rules.add(new Rule(changed.principal(), changed.prefix(), after));
-            }
-            accessRecord
-                    .clearRules()
-                    .addAllRules(rules.stream().map(StreamRules::of).toList());
-        });
+    /** Grants or withdraws the permission to manage ACLs and users, and completes with the new rules. */
+    public Promise<StreamRules> setSecurity(String principal, boolean granted) {
+        StreamRules.checkPrincipal(principal);
+        return change(rules -> rules.withSecurity(principal, granted));
     }
 
-    /** Revokes tokens, which also ends the requests that are already using them. Completes with the new rules. */
+    /** Revokes credentials, which also ends the requests that are already using them. Completes with the new rules. */
     public Promise<StreamRules> revoke(Revoked revoked) {
-        return change(accessRecord -> {
-            List<Revoked> all = StreamRules.of(accessRecord.build()).revoked().stream()
-                    .filter(each -> each.millis() > revoked.millis() - REVOCATION_LIFETIME_MILLIS)
-                    .toList();
-            accessRecord
-                    .clearRevocations()
-                    .addAllRevocations(all.stream().map(StreamRules::of).toList())
-                    .addRevocations(StreamRules.of(revoked));
-        });
+        return change(rules -> rules.withRevoked(StreamRules.union(
+                rules.revoked().stream()
+                        // Unlike a token, a password does not expire.
+                        .filter(each -> each.millis() > revoked.millis() - REVOCATION_LIFETIME_MILLIS
+                                || rules.users().containsKey(each.principal()))
+                        .toList(),
+                List.of(revoked))));
     }
 
     /**
-     * Adds the rules and revocations of another cluster.
+     * Adds ACLs, all or none. Fails with Invalid if there is no space for them.
      *
      * @hidden
      */
     @Internal
-    public Promise<Void> addAll(List<AccessRule> rules, List<Revocation> revocations) {
-        return update(accessRecord -> {
-                    Set<AccessRule> allRules = new LinkedHashSet<>(accessRecord.getRulesList());
-                    allRules.addAll(rules);
-                    Set<Revocation> allRevocations = new LinkedHashSet<>(accessRecord.getRevocationsList());
-                    allRevocations.addAll(revocations);
-                    accessRecord
-                            .clearRules()
-                            .addAllRules(allRules)
-                            .clearRevocations()
-                            .addAllRevocations(allRevocations);
+    public Promise<Void> addAcls(Collection<Acl> added) {
+        return changeWithinLimit(
+                rules -> rules.withAcls(StreamRules.union(rules.acls().all(), added)));
+    }
+
+    /**
+     * Removes the selected ACLs, and completes with them.
+     *
+     * @hidden
+     */
+    @Internal
+    public Promise<List<Acl>> removeAcls(Predicate<Acl> selected) {
+        // An attempt whose response is lost may remove them, and the next one then finds none.
+        SortedSet<Acl> removed = new TreeSet<>();
+        return change(rules -> {
+                    List<Acl> kept = new ArrayList<>();
+                    rules.acls().all().forEach(acl -> (selected.test(acl) ? removed : kept).add(acl));
+                    return rules.withAcls(kept);
                 })
-                .thenRun(() -> {});
+                .thenApply(rules -> List.copyOf(removed));
+    }
+
+    /**
+     * Creates, changes or deletes users. Fails with Invalid if there is no space for them.
+     *
+     * @param changes an idempotent function for each name. It receives a user without keys if the name is new, and
+     *     returns one without keys to delete the user.
+     * @hidden
+     */
+    @Internal
+    public Promise<Void> changeUsers(Map<String, UnaryOperator<User>> changes) {
+        return changeWithinLimit(rules -> {
+            SortedMap<String, User> users = new TreeMap<>(rules.users());
+            long now = Math.max(1, loop.clock().millis());
+            changes.forEach((name, change) ->
+                    users.put(name, change.apply(users.getOrDefault(name, new User(name, now, List.of())))));
+            return rules.withUsers(users.values());
+        });
+    }
+
+    /**
+     * Adds the rules, ACLs, users and revocations of another cluster.
+     *
+     * @hidden
+     */
+    @Internal
+    public Promise<Void> addAll(StreamRules added) {
+        return change(rules -> rules.plus(added)).thenRun(() -> {});
     }
 
     /**
@@ -153,8 +177,8 @@ public final class AccessStore {
      * force. Closing the result stops the calls.
      *
      * @param listener receives the rules
-     * @param onMissing called instead of {@code listener} while the metadata of the namespace is missing. Only a {@link
-     *     SameClusterStore} also detects a restore that is in progress, or a different cluster at the same path.
+     * @param onMissing called instead of {@code listener} while the rules cannot be decoded, or the metadata of the
+     *     namespace is missing. Only a {@link SameClusterStore} also detects a restore that is in progress, or a different cluster at the same path.
      */
     public Promise<AutoCloseable> follow(Consumer<StreamRules> listener, Runnable onMissing) {
         return Async.on(
@@ -182,16 +206,28 @@ public final class AccessStore {
         }
 
         private Promise<Void> poll() {
-            return readUnlessMissing().thenAccept(rules -> {
-                if (polls.isClosed()) {
-                    return;
-                }
-                if (rules == null) {
-                    onMissing.run();
-                } else {
-                    listener.accept(rules);
-                }
-            });
+            return readUnlessMissing()
+                    .thenCompose(record -> {
+                        if (polls.isClosed()) {
+                            return loop.<Void>completed(null);
+                        }
+                        if (record == null) {
+                            onMissing.run();
+                            return loop.<Void>completed(null);
+                        }
+                        listener.accept(decode(record));
+                        return AccessFormat.exposesRules(record)
+                                ? change(rules -> rules).thenRun(() -> {})
+                                : loop.<Void>completed(null);
+                    })
+                    .recover(StreamException.class, failure -> {
+                        // The previous rules may permit more than the ones that cannot be decoded.
+                        if (failure instanceof StreamException.Corrupt
+                                || failure instanceof StreamException.Unsupported) {
+                            onMissing.run();
+                        }
+                        throw failure;
+                    });
         }
 
         @Override
@@ -208,12 +244,13 @@ public final class AccessStore {
      * rules node either, so the {@linkplain NamespaceLayout#cluster cluster node} distinguishes the two cases. The
      * namespace's root node cannot do that, because running processes recreate it after a loss.
      */
-    private Promise<@Nullable StreamRules> readUnlessMissing() {
+    private Promise<@Nullable AccessRecord> readUnlessMissing() {
         return store.getLinearizable(path, loop)
-                .<@Nullable StreamRules>thenCompose(node -> node != null
-                        ? loop.<@Nullable StreamRules>completed(StreamRules.of(parse(node)))
+                .<@Nullable AccessRecord>thenCompose(node -> node != null
+                        ? loop.<@Nullable AccessRecord>completed(parse(node))
                         : store.get(bindingPath, loop)
-                                .<@Nullable StreamRules>thenApply(binding -> binding == null ? null : StreamRules.NONE))
+                                .<@Nullable AccessRecord>thenApply(
+                                        binding -> binding == null ? null : AccessRecord.getDefaultInstance()))
                 .recover(MetaException.class, failure -> {
                     if (store instanceof SameClusterStore same && same.lost()) {
                         return null;
@@ -222,30 +259,53 @@ public final class AccessStore {
                 });
     }
 
-    private Promise<AccessRecord> readNode() {
-        return store.getLinearizable(path, loop).thenApply(AccessStore::parse);
+    /** Reuses the last result, because decoding and indexing many ACLs costs far more than comparing their bytes. */
+    private StreamRules decode(AccessRecord record) {
+        if (!record.equals(decoded.record())) {
+            decoded = new Decoded(record, AccessFormat.decode(record));
+        }
+        return decoded.rules();
     }
 
     private static AccessRecord parse(MetaStore.@Nullable Node node) {
         return NodeContent.parse(AccessRecord.parser(), node, "the stored access rules");
     }
 
-    private Promise<StreamRules> change(Consumer<AccessRecord.Builder> change) {
-        return update(change).thenApply(StreamRules::of);
+    private Promise<StreamRules> change(UnaryOperator<StreamRules> change) {
+        return update(record -> AccessFormat.encode(change.apply(decode(record.build())), record))
+                .thenApply(this::decode);
+    }
+
+    private Promise<Void> changeWithinLimit(UnaryOperator<StreamRules> change) {
+        return update(record -> {
+                    AccessRecord before = record.build();
+                    AccessFormat.encode(change.apply(decode(before)), record);
+                    if (record.build().getSerializedSize() > Math.max(GROWTH_BYTES_MAX, before.getSerializedSize())) {
+                        throw AccessFormat.tooLarge();
+                    }
+                })
+                .thenRun(() -> {});
     }
 
     /**
      * Applies {@code change} with compare-and-set. {@code change} must be idempotent, because it is applied again after
-     * a lost response.
+     * a lost response. The updates of this store run one at a time, so that they do not make each other fail.
      */
     private Promise<AccessRecord> update(Consumer<AccessRecord.Builder> change) {
-        return Retry.until(
-                        loop,
-                        Deadline.after(loop.clock(), WRITE_TIMEOUT),
-                        BACKOFF,
-                        MetaException.class::isInstance,
-                        () -> tryUpdate(change))
-                .recover(MetaException.class, Outages.unavailable(Outcome.UNKNOWN, "cannot change the access rules"));
+        Deadline deadline = Deadline.after(loop.clock(), WRITE_TIMEOUT);
+        return Async.on(loop, () -> {
+            Promise<AccessRecord> updated = lastUpdate
+                    .thenCompose(turn -> deadline.expired(loop.clock())
+                            ? loop.<AccessRecord>failed(StreamException.Unavailable.notApplied(
+                                    "cannot change the access rules, because earlier changes take too long; retry"))
+                            : Retry.<AccessRecord>until(
+                                    loop, deadline, BACKOFF, MetaException.class::isInstance, () -> tryUpdate(change)))
+                    .recover(
+                            MetaException.class,
+                            Outages.unavailable(Outcome.UNKNOWN, "cannot change the access rules"));
+            lastUpdate = updated.handle((record, reportedToCaller) -> true);
+            return updated;
+        });
     }
 
     private Promise<AccessRecord> tryUpdate(Consumer<AccessRecord.Builder> change) {

@@ -231,7 +231,8 @@ public final class Instances implements Ownership, ProcessRegistry {
                 record.getResponseTimeoutMs() > 0,
                 record.getChallenge() == Suspicion.SILENT,
                 record.getProbation(),
-                record.getRegion());
+                record.getRegion(),
+                record.getKafkaExternalAddress());
     }
 
     static InstanceRecord parse(MetaStore.Node node) {
@@ -264,6 +265,11 @@ public final class Instances implements Ownership, ProcessRegistry {
     @Override
     public CompletableFuture<Void> publishKafkaAddress(String next) {
         return Async.on(loop, () -> own.update(record -> record.setKafkaAddress(next), PUBLISH_TIMEOUT));
+    }
+
+    @Override
+    public CompletableFuture<Void> publishKafkaExternalAddress(String next) {
+        return Async.on(loop, () -> own.update(record -> record.setKafkaExternalAddress(next), PUBLISH_TIMEOUT));
     }
 
     @Override

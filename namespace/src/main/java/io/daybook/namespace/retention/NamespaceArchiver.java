@@ -122,9 +122,10 @@ final class NamespaceArchiver {
     }
 
     /**
-     * Limits the rate of writes, with two exceptions. A deleted stream leaves the list at once, because a restore would
+     * Limits the rate of writes, with three exceptions. A deleted stream leaves the list at once, because a restore would
      * take the absence of its objects for an incomplete copy of the archive. A group's first offset in a partition is
-     * written at once, because a consumer without one may start at the end and skip archived records.
+     * written at once, because a consumer without one may start at the end and skip archived records. So is a denial or
+     * a revocation, because a restore without it would grant too much.
      */
     private Promise<Boolean> isDue(ArchiveNamespace before, NamespacePolicy policy, NamespaceObject object) {
         if (before.getWrittenMs() == 0 || isOld(currentMillis)) {
@@ -136,7 +137,7 @@ final class NamespaceArchiver {
             }
             return isOld(before.getWrittenMs())
                     ? object.withSettings(before, policy).thenApply(next -> !next.equals(before))
-                    : object.lacksOffsets(before);
+                    : object.lacksOffsets(before).thenCombine(object.lacksDenials(before), Boolean::logicalOr);
         });
     }
 

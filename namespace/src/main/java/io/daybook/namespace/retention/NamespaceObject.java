@@ -20,6 +20,8 @@ import io.daybook.stream.metadata.proto.ArchiveGroupOffset;
 import io.daybook.stream.metadata.proto.ArchiveNamespace;
 import io.daybook.stream.metadata.proto.MoveRecord;
 import io.daybook.stream.metadata.proto.NamespacePolicy;
+import io.daybook.stream.metadata.proto.UserList;
+import io.daybook.stream.metadata.proto.UserRecord;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Set;
@@ -155,14 +157,44 @@ public final class NamespaceObject {
                 && (groups != GroupSource.NONE || before.getFinalMark().equals(mark))) {
             next.setFinalMark(mark);
         }
-        return store.getLinearizable(layout.access(), loop)
-                .thenAccept(node -> {
-                    AccessRecord access =
-                            NodeContent.parse(AccessRecord.parser(), node, "the access rules in " + layout.access());
-                    next.addAllRules(access.getRulesList()).addAllRevocations(access.getRevocationsList());
+        return readAccess()
+                .thenAccept(access -> {
+                    next.addAllRules(access.getRulesList())
+                            .addAllRevocations(access.getRevocationsList())
+                            .setExtendedRules(access.getExtendedRules());
+                    if (access.hasUsers()) {
+                        next.setUsers(withoutKeys(access.getUsers()));
+                    }
                 })
                 .thenCompose(done -> readOffsets(before))
                 .thenApply(offsets -> next.addAllOffsets(offsets).build());
+    }
+
+    private Promise<AccessRecord> readAccess() {
+        return store.getLinearizable(layout.access(), loop)
+                .thenApply(node ->
+                        NodeContent.parse(AccessRecord.parser(), node, "the access rules in " + layout.access()));
+    }
+
+    private static UserList withoutKeys(UserList users) {
+        UserList.Builder listed = UserList.newBuilder();
+        for (UserRecord user : users.getUsersList()) {
+            UserRecord.Builder copy =
+                    listed.addUsersBuilder().setName(user.getName()).setCreatedMs(user.getCreatedMs());
+            user.getKeysList()
+                    .forEach(keys ->
+                            copy.addKeysBuilder().setHash(keys.getHash()).setChangedMs(keys.getChangedMs()));
+        }
+        return listed.build();
+    }
+
+    /** Returns whether the revocations have changed. They also do whenever the ACLs that deny access change. */
+    Promise<Boolean> lacksDenials(ArchiveNamespace before) {
+        return readAccess()
+                .thenApply(access -> !access.getRevocationsList().equals(before.getRevocationsList())
+                        // An earlier release has written the object.
+                        || (before.getExtendedRules().isEmpty()
+                                && !access.getExtendedRules().isEmpty()));
     }
 
     /** Returns whether a group has committed in a partition for which {@code before} has no offset of that group. */

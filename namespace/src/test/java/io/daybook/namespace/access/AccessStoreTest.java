@@ -1,7 +1,9 @@
 package io.daybook.namespace.access;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.protobuf.ByteString;
 import io.daybook.base.exec.Loop;
 import io.daybook.base.seam.MetaStore;
 import io.daybook.ledger.metadata.ClusterLayout;
@@ -12,10 +14,17 @@ import io.daybook.namespace.access.StreamRules.Rule;
 import io.daybook.namespace.metadata.NamespaceLayout;
 import io.daybook.sim.SimNode;
 import io.daybook.sim.SimWorld;
+import io.daybook.stream.metadata.proto.AccessRecord;
+import io.daybook.stream.metadata.proto.AccessRule;
+import java.io.IOException;
+import java.math.BigInteger;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Random;
 import java.util.Set;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 class AccessStoreTest {
@@ -66,6 +75,69 @@ class AccessStoreTest {
         world.await(other.revoke(new Revoked("t2", "", 8)));
         world.runFor(Duration.ofSeconds(3));
         assertThat(reported.getLast().revoked()).hasSize(2);
+    }
+
+    @Test
+    void hidesARuleThatAnEarlierReleaseHasAddedBesideADenial() throws IOException {
+        Acl denial = AclsTest.deny("*", "orders", Acl.Operation.READ);
+        world.await(store.addAcls(List.of(denial)));
+        List<StreamRules> reported = new ArrayList<>();
+        world.await(store.follow(reported::add, reported::clear));
+
+        writeNode(readNode().toBuilder()
+                .addRules(AccessRule.newBuilder()
+                        .setPrincipal("alice")
+                        .setPrefix("orders")
+                        .addPermissions("read"))
+                .build());
+
+        assertThat(readNode().getRulesList()).isEmpty();
+        assertThat(reported.getLast().rules()).containsExactly(rule(Permission.READ));
+        assertThat(reported.getLast().acls().all()).containsExactly(denial);
+    }
+
+    @Test
+    void withdrawsTheRulesWhileTheyCannotBeDecoded() throws IOException {
+        world.await(store.allow(rule(Permission.READ)));
+        List<StreamRules> reported = new ArrayList<>();
+        world.await(store.follow(reported::add, reported::clear));
+        AccessRecord intact = readNode();
+
+        writeNode(intact.toBuilder()
+                .setExtendedRules(ByteString.copyFromUtf8("damaged"))
+                .build());
+        assertThat(reported).isEmpty();
+
+        writeNode(intact);
+        assertThat(reported.getLast().rules()).containsExactly(rule(Permission.READ));
+    }
+
+    @Test
+    void refusesAclsBeyondItsSpaceButStillAcceptsARevocation() {
+        Random random = new Random(1);
+        Supplier<List<Acl>> incompressible = () -> Stream.generate(() -> AclsTest.allow(
+                        "alice", new BigInteger(4_000, random).toString(Character.MAX_RADIX), Acl.Operation.READ))
+                .limit(1_000)
+                .toList();
+        world.await(store.addAcls(incompressible.get()));
+
+        assertThatThrownBy(() -> world.await(store.addAcls(incompressible.get())))
+                .hasMessageContaining("no space");
+        assertThat(world.await(store.revoke(new Revoked("t1", "", 7))).acls().all())
+                .hasSize(1_000);
+    }
+
+    private AccessRecord readNode() throws IOException {
+        SimNode node = world.node("earlier");
+        return AccessRecord.parseFrom(world.await(node.metaStore().getLinearizable(LAYOUT.access(), node.loop("main")))
+                .data());
+    }
+
+    private void writeNode(AccessRecord record) {
+        SimNode node = world.node("earlier");
+        world.await(
+                node.metaStore().cas(LAYOUT.access(), record.toByteArray(), MetaStore.ANY_VERSION, node.loop("main")));
+        world.runFor(Duration.ofSeconds(1));
     }
 
     @Test

@@ -76,4 +76,27 @@ class StreamRulesTest {
         assertThatThrownBy(() -> new Rule("", "x", Set.of(READ))).hasMessageContaining("principal");
         assertThatThrownBy(() -> new Rule("alice", "x", Set.of())).hasMessageContaining("permits nothing");
     }
+
+    @Test
+    void aPrefixRuleCoversEveryNameThatStartsWithIt() {
+        StreamRules rules = rules(
+                new Rule("alice", "billing-", Set.of(READ), Rule.Match.PREFIX),
+                new Rule("alice", "_", Set.of(READ), Rule.Match.PREFIX),
+                new Rule("alice", "team-*", Set.of(READ)));
+
+        assertThat(List.of("billing-", "billing-eu/1", "billing", "team-a", "team-*", "_restored/0123456789abcdef"))
+                .filteredOn(stream -> rules.permit(ALICE, READ, stream))
+                .containsExactly("billing-", "billing-eu/1", "team-*");
+        assertThat(rules.permitAll(ALICE, READ, "billing-")).isTrue();
+        assertThat(rules.permitAll(ALICE, READ, "billing")).isFalse();
+    }
+
+    @Test
+    void noRuleForStreamsIncludesTheSecurityPermission() {
+        StreamRules rules = rules(new Rule("*", "", EnumSet.allOf(Permission.class)));
+
+        assertThat(rules.permitSecurity(ALICE)).isFalse();
+        assertThat(rules.withSecurity("alice", true).permitSecurity(ALICE)).isTrue();
+        assertThat(rules.withSecurity("alice", true).permitSecurity(BOB)).isFalse();
+    }
 }

@@ -3,6 +3,7 @@ package io.daybook.sim.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.protobuf.ByteString;
 import io.daybook.backup.reconcile.Findings;
 import io.daybook.backup.reconcile.LedgerOutcome;
 import io.daybook.backup.reconcile.RestoreOptions;
@@ -10,6 +11,11 @@ import io.daybook.base.config.DataSize;
 import io.daybook.ledger.metadata.RestoreReports;
 import io.daybook.ledger.metadata.Rollback;
 import io.daybook.namespace.StreamName;
+import io.daybook.namespace.access.AccessStore;
+import io.daybook.namespace.access.Acl;
+import io.daybook.namespace.access.Permission;
+import io.daybook.namespace.access.ScramKeys;
+import io.daybook.namespace.access.StreamRules;
 import io.daybook.namespace.archive.ArchiveSetup;
 import io.daybook.namespace.archive.LocationLog;
 import io.daybook.namespace.metadata.NamespaceFeatures;
@@ -48,6 +54,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.stream.Collectors;
@@ -721,6 +728,27 @@ class ArchiveRestoreTest {
     }
 
     /** Saves the metadata. The result loses it, and puts the saved state in its place. */
+    @ParameterizedTest
+    @ValueSource(booleans = {false, true})
+    void aBackupKeepsDenialsAndPasswords(boolean inPlace) {
+        ByteString key = ByteString.copyFromUtf8("key");
+        AccessStore access = new AccessStore(client.store(), layout, client.loop());
+        world.await(access.allow(new StreamRules.Rule("app", "", Set.of(Permission.READ))));
+        world.await(access.addAcls(List.of(new Acl("app", Acl.Resource.TOPIC, false, "s", Acl.Operation.READ, true))));
+        world.await(access.changeUsers(
+                Map.of("app", user -> user.with(new ScramKeys(ScramKeys.Hash.SHA_256, key, 4096, key, key, 1)))));
+        StreamRules before = world.await(access.read());
+        Runnable loss = backUp(inPlace);
+        world.await(access.removeAcls(acl -> true));
+        create("s", ArchivePolicy.OFF, 2);
+
+        loss.run();
+
+        SimNode admin = cluster.newNode("reader");
+        assertThat(world.await(new AccessStore(admin.metaStore(), layout, admin.loop("main")).read()))
+                .isEqualTo(before);
+    }
+
     private Runnable backUp(boolean inPlace) {
         SimMetadata.Backup files = world.metadata().backup();
         byte[] file = tool.backUp();

@@ -3,6 +3,7 @@ package io.daybook.sim.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.google.protobuf.ByteString;
 import io.daybook.backup.BackedUpNamespace;
 import io.daybook.backup.archive.ArchiveRestore;
 import io.daybook.backup.archive.ArchiveRestoreOptions;
@@ -14,7 +15,9 @@ import io.daybook.namespace.StreamName;
 import io.daybook.namespace.TopicConfig;
 import io.daybook.namespace.TopicInfo;
 import io.daybook.namespace.access.AccessStore;
+import io.daybook.namespace.access.Acl;
 import io.daybook.namespace.access.Permission;
+import io.daybook.namespace.access.ScramKeys;
 import io.daybook.namespace.access.StreamRules;
 import io.daybook.namespace.archive.ArchiveSetup;
 import io.daybook.namespace.metadata.CursorNodes;
@@ -56,6 +59,7 @@ import io.daybook.stream.metadata.proto.ArchiveRestoreRecord.Mode;
 import io.daybook.stream.metadata.proto.CursorRecord;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -70,6 +74,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 /** Restores the archive of a lost cluster into a new one. Each record has its original offset as its text. */
 final class DisasterTest {
     private static final long GAP = ArchiveRestore.SKIPPED_OFFSETS;
+    private static final ByteString SALTED_KEY = ByteString.copyFromUtf8("salted key");
     private static final StreamConfig ARCHIVED =
             StreamConfig.DEFAULT.withCodec(Codec.NONE).withArchive(ArchivePolicy.ON.withKeepLocal(Duration.ZERO));
 
@@ -369,6 +374,50 @@ final class DisasterTest {
         next.restore(Mode.DISASTER, false);
 
         assertThatThrownBy(() -> next.restore(backup)).hasMessageContaining("has the stream s");
+    }
+
+    @Test
+    void restoresDenialsButOnlyThePasswordsOfABackupThatAreStillCurrent() throws IOException {
+        create("s", 1);
+        AccessStore access =
+                new AccessStore(tool.client().store(), layout, tool.client().loop());
+        List.of("kept", "changed", "deleted").forEach(name -> setPassword(access, name, 1));
+        BackedUpNamespace backup = backUp();
+        world.runFor(Duration.ofSeconds(1));
+        setPassword(access, "changed", 2);
+        world.await(access.changeUsers(Map.of("deleted", user -> user.without(ScramKeys.Hash.SHA_256))));
+        world.await(access.allow(new StreamRules.Rule("app", "", Set.of(Permission.READ))));
+        world.await(access.addAcls(List.of(new Acl("app", Acl.Resource.TOPIC, false, "s", Acl.Operation.READ, true))));
+        StreamRules expected = world.await(access.read());
+        tool.run();
+        assertThat(new String(store.read(ArchiveFormat.NAMESPACE), StandardCharsets.ISO_8859_1))
+                .contains("changed")
+                .doesNotContain(SALTED_KEY.toStringUtf8());
+
+        NewCluster alone = new NewCluster(cluster);
+        assertThat(alone.restore(Mode.DISASTER, false).warnings()).anyMatch(text -> text.contains("[changed, kept]"));
+        NewCluster withBackup = new NewCluster(cluster);
+        assertThat(withBackup.restore(backup).warnings()).anyMatch(text -> text.contains("[changed]"));
+
+        assertThat(List.of(rulesOf(alone), rulesOf(withBackup))).allSatisfy(restored -> {
+            assertThat(restored.rules()).isEqualTo(expected.rules());
+            assertThat(restored.acls().all()).isEqualTo(expected.acls().all());
+            assertThat(restored.revoked()).isEmpty();
+        });
+        assertThat(rulesOf(alone).users()).isEmpty();
+        assertThat(rulesOf(withBackup).users().values())
+                .containsExactly(expected.users().get("kept"));
+    }
+
+    private void setPassword(AccessStore access, String name, long changedMillis) {
+        ScramKeys keys = new ScramKeys(ScramKeys.Hash.SHA_256, SALTED_KEY, 4096, SALTED_KEY, SALTED_KEY, changedMillis);
+        world.await(access.changeUsers(Map.of(name, user -> user.with(keys))));
+    }
+
+    private StreamRules rulesOf(NewCluster next) {
+        SimCluster.Client admin =
+                next.world().await(next.cluster().connect(next.cluster().newNode("admin")));
+        return next.world().await(new AccessStore(admin.store(), layout, admin.loop()).read());
     }
 
     private BackedUpNamespace backUp() throws IOException {

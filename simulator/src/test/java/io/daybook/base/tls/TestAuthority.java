@@ -126,6 +126,16 @@ public final class TestAuthority {
                 name, () -> pem(new CertificateBuilder().subject(subject).buildIssuedBy(authorityBundle)));
     }
 
+    /** Issues a certificate without a common name, as a service mesh does. */
+    public Path issueForUri(String name, String uri) {
+        return writePem(
+                name,
+                () -> pem(new CertificateBuilder()
+                        .subject("O=mesh")
+                        .addSanUriName(uri)
+                        .buildIssuedBy(authorityBundle)));
+    }
+
     /** Issues a certificate for a peer of another cluster. */
     public Path issueOfCluster(String cluster, String name) {
         return writePem(

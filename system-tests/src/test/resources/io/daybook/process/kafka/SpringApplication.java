@@ -33,10 +33,10 @@ public class SpringApplication {
             "security.protocol", "SASL_SSL",
             "ssl.truststore.type", "PEM",
             "ssl.truststore.location", System.getenv("AUTHORITY"),
-            "sasl.mechanism", "PLAIN",
+            "sasl.mechanism", "SCRAM-SHA-256",
             "sasl.jaas.config",
-                    "org.apache.kafka.common.security.plain.PlainLoginModule required username='token' password='%s';"
-                            .formatted(System.getenv("TOKEN")));
+                    "org.apache.kafka.common.security.scram.ScramLoginModule required username='%s' password='%s';"
+                            .formatted(System.getenv("NAME"), System.getenv("PASSWORD")));
 
     private final KafkaAdmin admin = new KafkaAdmin(CONNECTION);
     private final KafkaTemplate<String, String> template = new KafkaTemplate<>(

@@ -1,13 +1,20 @@
+import java.io.IOException;
+import java.io.StringReader;
+import java.nio.file.Files;
+import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
+import java.util.Properties;
 import org.apache.kafka.common.serialization.Serdes;
 import org.apache.kafka.streams.KafkaStreams;
 import org.apache.kafka.streams.StreamsBuilder;
-import org.apache.kafka.streams.StreamsConfig;
 
-/** Counts the words of the topic "lines" into "counts". The arguments are the broker and the state directory. */
+/**
+ * Counts the words of the topic "lines" into "counts". The arguments are the broker, the state directory, and
+ * optionally a file with further settings.
+ */
 public final class WordCount {
-    public static void main(String[] args) {
+    public static void main(String[] args) throws IOException {
         StreamsBuilder topology = new StreamsBuilder();
         topology.<String, String>stream("lines")
                 .flatMapValues(line -> List.of(line.split(" ")))
@@ -16,7 +23,11 @@ public final class WordCount {
                 .toStream()
                 .mapValues((word, count) -> word + "=" + count)
                 .to("counts");
-        StreamsConfig config = new StreamsConfig(Map.of(
+        Properties config = new Properties();
+        if (args.length > 2) {
+            config.load(new StringReader(Files.readString(Path.of(args[2]))));
+        }
+        config.putAll(Map.of(
                 "application.id",
                 "word-count",
                 "bootstrap.servers",

@@ -18,6 +18,7 @@ import (
 	"time"
 
 	"github.com/Shopify/sarama"
+	"github.com/xdg-go/scram"
 )
 
 var (
@@ -50,9 +51,19 @@ func settings() *sarama.Config {
 	config.Net.TLS.Config = &tls.Config{RootCAs: x509.NewCertPool()}
 	config.Net.TLS.Config.RootCAs.AppendCertsFromPEM(must(os.ReadFile(os.Getenv("AUTHORITY"))))
 	config.Net.SASL.Enable = true
-	config.Net.SASL.User = "token"
-	config.Net.SASL.Password = os.Getenv("TOKEN")
+	config.Net.SASL.User = name
+	config.Net.SASL.Password = os.Getenv("PASSWORD")
+	config.Net.SASL.Mechanism = sarama.SASLTypeSCRAMSHA256
+	config.Net.SASL.SCRAMClientGeneratorFunc = func() sarama.SCRAMClient { return &login{} }
 	return config
+}
+
+// sarama leaves the SCRAM exchange to its application.
+type login struct{ *scram.ClientConversation }
+
+func (l *login) Begin(user, password, actingAs string) error {
+	l.ClientConversation = must(scram.SHA256.NewClient(user, password, actingAs)).NewConversation()
+	return nil
 }
 
 func parse(configs string) map[string]*string {

@@ -4,11 +4,11 @@ const { createInterface } = require('node:readline');
 const { setTimeout: sleep } = require('node:timers/promises');
 const { Kafka, ConfigResourceTypes } = require('kafkajs');
 
-const { NAME: topic, BROKERS, AUTHORITY, TOKEN, VALUE } = process.env;
+const { NAME: topic, BROKERS, AUTHORITY, PASSWORD, VALUE } = process.env;
 const kafka = new Kafka({
   brokers: BROKERS.split(','),
   ssl: { ca: readFileSync(AUTHORITY) },
-  sasl: { mechanism: 'plain', username: 'token', password: TOKEN },
+  sasl: { mechanism: 'scram-sha-256', username: topic, password: PASSWORD },
   logCreator: () => ({ log }) => console.error(JSON.stringify(log)),
 });
 const admin = kafka.admin();

@@ -13,9 +13,9 @@ CONNECTION = {
     "bootstrap.servers": os.environ["BROKERS"],
     "security.protocol": "SASL_SSL",
     "ssl.ca.location": os.environ["AUTHORITY"],
-    "sasl.mechanism": "PLAIN",
-    "sasl.username": "token",
-    "sasl.password": os.environ["TOKEN"],
+    "sasl.mechanism": "SCRAM-SHA-512",
+    "sasl.username": os.environ["NAME"],
+    "sasl.password": os.environ["PASSWORD"],
 }
 
 

@@ -143,16 +143,19 @@ public final class ProxyTls implements AutoCloseable {
         if (certificate == null) {
             return null;
         }
-        String name = PeerName.identity(certificate);
+        String name = PeerName.principal(certificate);
         return name == null
                 ? null
-                : new Identity(name, "", certificate.getNotBefore().getTime(), Long.MAX_VALUE, false);
+                : Identity.ofCertificate(
+                        name,
+                        certificate.getSubjectX500Principal().getName(),
+                        certificate.getNotBefore().getTime());
     }
 
     /** Returns why the peer's certificate has no identity, or null if it has one or the peer presented none. */
     public static @Nullable String identityProblem(@Nullable SSLSession session) {
         X509Certificate certificate = peerCertificate(session);
-        return certificate == null ? null : PeerName.identityProblem(certificate);
+        return certificate == null ? null : PeerName.principalProblem(certificate);
     }
 
     private static @Nullable X509Certificate peerCertificate(@Nullable SSLSession session) {

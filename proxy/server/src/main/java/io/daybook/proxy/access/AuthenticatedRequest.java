@@ -1,9 +1,12 @@
 package io.daybook.proxy.access;
 
 import io.daybook.base.error.ShellQuoting;
+import io.daybook.namespace.access.Acl;
+import io.daybook.namespace.access.Acls.Decision;
 import io.daybook.namespace.access.Identity;
 import io.daybook.namespace.access.Permission;
 import io.daybook.namespace.access.StreamRules;
+import io.daybook.proxy.access.RequiredPermission.Protocol;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
 import java.util.List;
@@ -20,17 +23,16 @@ public final class AuthenticatedRequest implements AutoCloseable {
     private final Credential credential;
     private final String remoteAddress;
     private final Consumer<StreamException> onAccessLost;
-    // False for a connection, which outlives its operations and so is not aborted when it loses a permission.
-    private final boolean remembersPermissions;
+    private final Protocol protocol;
     private final Set<RequiredPermission> granted = ConcurrentHashMap.newKeySet();
 
     AuthenticatedRequest(
             Authenticator authenticator,
             Credential credential,
             String remoteAddress,
-            boolean remembersPermissions,
+            Protocol protocol,
             Consumer<StreamException> onAccessLost) {
-        this.remembersPermissions = remembersPermissions;
+        this.protocol = protocol;
         this.authenticator = authenticator;
         this.credential = credential;
         this.remoteAddress = remoteAddress;
@@ -59,33 +61,54 @@ public final class AuthenticatedRequest implements AutoCloseable {
             if (granted.contains(permission)) {
                 continue;
             }
-            if (!permission.isMet(authenticator.rules(), identity())) {
-                throw denied("%s may not %s; %sask an administrator for an access rule%s"
-                        .formatted(identity().principal(), permission, listingHint(permission), ruleHint(permission)));
+            Decision decision = decide(permission);
+            if (decision != Decision.ALLOWED) {
+                throw denied("%s may not %s%s"
+                        .formatted(
+                                identity().principal(),
+                                permission,
+                                decision == Decision.DENIED
+                                        ? ", because an ACL denies it; see 'daybook access list'"
+                                        : "; %sask an administrator for an access rule%s"
+                                                .formatted(
+                                                        aclHint(permission) + listingHint(permission),
+                                                        ruleHint(permission))));
             }
-            if (remembersPermissions) {
+            // A Kafka connection outlives its operations, so it is not aborted when it loses a permission.
+            if (protocol == Protocol.NATIVE) {
                 granted.add(permission);
             }
         }
     }
 
-    /** Returns the command that grants the permission, or nothing if no rule covers exactly the requested streams. */
-    private String ruleHint(RequiredPermission denied) {
-        if (denied.isPrefix() && !denied.stream().isEmpty()) {
+    private Decision decide(RequiredPermission permission) {
+        return identity().trusted() ? Decision.ALLOWED : permission.decide(authenticator.rules(), identity(), protocol);
+    }
+
+    /** Explains a denial that the caller's ACLs seem to contradict, or returns the empty string. */
+    private String aclHint(RequiredPermission denied) {
+        if (protocol == Protocol.KAFKA || !(denied instanceof RequiredPermission.OnStream wanted)) {
             return "";
         }
-        String streams = denied.isPrefix() ? "" : " --streams " + ShellQuoting.quote(denied.stream());
-        return " in this proxy's namespace, such as 'daybook access allow %s --to %s'"
-                .formatted(
-                        ShellQuoting.quote(identity().principal()) + streams,
-                        denied.permission().word());
+        if (wanted.decide(authenticator.rules(), identity(), Protocol.KAFKA) == Decision.ALLOWED) {
+            return "over HTTP and gRPC, its ACLs do not cover this request, so ";
+        }
+        return wanted.operation() == Acl.Operation.DESCRIBE_CONFIGS ? "add an ACL for DescribeConfigs, or " : "";
+    }
+
+    /** Returns the command that grants the permission, or nothing if no rule covers exactly the requested streams. */
+    private String ruleHint(RequiredPermission denied) {
+        String options = denied.ruleOptions();
+        return options == null
+                ? ""
+                : " in this proxy's namespace, such as 'daybook access allow %s'"
+                        .formatted(ShellQuoting.quote(identity().principal()) + " " + options);
     }
 
     /** Returns whether the rules give the caller all of {@code permissions} now. A ticket gives none. */
     public boolean permits(List<RequiredPermission> permissions) {
-        StreamRules rules = authenticator.rules();
         return credential.ticketStream() == null
-                && permissions.stream().allMatch(permission -> permission.isMet(rules, identity()));
+                && permissions.stream().allMatch(permission -> decide(permission) == Decision.ALLOWED);
     }
 
     /**
@@ -93,15 +116,14 @@ public final class AuthenticatedRequest implements AutoCloseable {
      * allowed to list.
      */
     private String listingHint(RequiredPermission denied) {
-        if (!denied.isPrefix() || denied.permission() != Permission.DESCRIBE) {
+        if (!(denied instanceof RequiredPermission.OnAll listing) || listing.permission() != Permission.DESCRIBE) {
             return "";
         }
-        StreamRules rules = authenticator.rules();
-        List<String> allowed = rules.rules().stream()
+        List<String> allowed = authenticator.rules().rules().stream()
                 .filter(rule -> rule.principal().equals(identity().principal())
                         || rule.principal().equals(StreamRules.ANYBODY))
-                .map(rule -> rule.prefix().endsWith("/") ? rule.prefix() : rule.prefix() + "/")
-                .filter(prefix -> prefix.startsWith(denied.stream()))
+                .map(StreamRules.Rule::listablePrefix)
+                .filter(prefix -> prefix.startsWith(listing.prefix()))
                 .distinct()
                 .limit(HINTED_PREFIXES_MAX)
                 .toList();
@@ -123,7 +145,13 @@ public final class AuthenticatedRequest implements AutoCloseable {
         return authenticator.issueTicket(credential, stream);
     }
 
-    private StreamException denied(String message) {
+    /** The message names the subject of a certificate, which an ACL must repeat exactly. */
+    private StreamException denied(String problem) {
+        String message = identity().subject().isEmpty()
+                        || authenticator.rules().acls().all().isEmpty()
+                ? problem
+                : "%s (in ACLs, this certificate is User:%s)"
+                        .formatted(problem, identity().subject());
         return authenticator.auditDenial(
                 identity().principal(), remoteAddress, new StreamException.Denied(Outcome.NOT_APPLIED, message));
     }
@@ -158,10 +186,10 @@ public final class AuthenticatedRequest implements AutoCloseable {
 
     private @Nullable StreamException lostAccess() {
         if (!authenticator.rules().knows(identity())) {
-            return Authenticator.revoked(Outcome.UNKNOWN);
+            return Authenticator.revoked(identity(), Outcome.UNKNOWN);
         }
         for (RequiredPermission permission : granted) {
-            if (!permission.isMet(authenticator.rules(), identity())) {
+            if (decide(permission) != Decision.ALLOWED) {
                 return new StreamException.Denied(
                         Outcome.UNKNOWN,
                         "%s may no longer %s".formatted(identity().principal(), permission));

@@ -10,12 +10,15 @@ import io.daybook.base.time.SystemClock;
 import io.daybook.namespace.access.AccessStore;
 import io.daybook.namespace.access.Identity;
 import io.daybook.namespace.access.StreamRules;
+import io.daybook.namespace.access.User;
+import io.daybook.proxy.access.RequiredPermission.Protocol;
 import io.daybook.proxy.token.TokenKey;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.StreamException.Outcome;
 import java.time.Duration;
 import java.util.List;
 import java.util.Set;
+import java.util.SortedMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -26,7 +29,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Authenticates requests, and aborts requests in flight whose callers have lost access. Authentication is off unless
- * tokens or client certificates are configured. When it is on, everything that no rule permits is denied. Thread-safe.
+ * tokens, client certificates or SASL are configured. When it is on, everything that no rule permits is denied. Thread-safe.
  */
 public final class Authenticator implements AutoCloseable {
     public static final Authenticator DISABLED = new Authenticator(AccessConfig.NONE, false, SystemClock.INSTANCE);
@@ -35,35 +38,36 @@ public final class Authenticator implements AutoCloseable {
     private static final Duration RECHECK_INTERVAL = Duration.ofSeconds(1);
 
     /** The components that can be created only after the namespace's key has been read from the metadata store. */
-    private record TokenServices(NamespaceTokens tokens, CredentialVerifier verifier) {}
+    private record TokenServices(NamespaceTokens tokens, CredentialVerifier verifier, Secret seed) {}
 
     private final AccessConfig config;
-    private final boolean acceptsCertificates;
+    private final boolean required;
     private final Clock clock;
     private final TrustedKeys keys;
     private final AuditLog audit = new AuditLog();
     private final Set<AuthenticatedRequest> inFlight = ConcurrentHashMap.newKeySet();
     private final List<Runnable> closers = new CopyOnWriteArrayList<>();
     private volatile StreamRules rules = StreamRules.NONE;
+    private volatile @Nullable AccessStore followed;
     private volatile boolean metadataMissing;
     private volatile @Nullable TokenServices tokenServices;
 
     /**
      * Creates an authenticator that reads the key files now, and authenticates requests after {@link #start}.
      *
-     * @param acceptsCertificates whether callers can authenticate with TLS client certificates
+     * @param required whether callers must authenticate even without token keys, with a certificate or a password
      * @throws IllegalArgumentException if a key file cannot be used
      */
-    public Authenticator(AccessConfig config, boolean acceptsCertificates, Clock clock) {
+    public Authenticator(AccessConfig config, boolean required, Clock clock) {
         this.config = config;
-        this.acceptsCertificates = acceptsCertificates;
+        this.required = required;
         this.clock = clock;
         this.keys = new TrustedKeys(config, clock);
     }
 
     /** Returns whether callers must authenticate. */
     public boolean isEnabled() {
-        return acceptsCertificates || config.acceptsTokens();
+        return required || config.acceptsTokens();
     }
 
     /**
@@ -75,6 +79,7 @@ public final class Authenticator implements AutoCloseable {
         if (!isEnabled()) {
             return CompletableFuture.completedFuture(null);
         }
+        followed = store;
         keys.start();
         closers.add(keys::close);
         // Use a dedicated thread, so that tokens expire on time even while a key file is slow to read.
@@ -108,7 +113,7 @@ public final class Authenticator implements AutoCloseable {
         if (!metadataMissing) {
             metadataMissing = true;
             LOG.warn(
-                    "the namespace's metadata is missing from ZooKeeper or outdated; rejecting requests until it is restored");
+                    "the namespace's metadata is missing from ZooKeeper or outdated, or its access rules are unreadable; rejecting requests until it is restored");
         }
         recheck();
     }
@@ -126,7 +131,8 @@ public final class Authenticator implements AutoCloseable {
 
     void useProxyKey(byte[] secret) {
         NamespaceTokens tokens = new NamespaceTokens(secret);
-        tokenServices = new TokenServices(tokens, new CredentialVerifier(config, keys, tokens, clock));
+        tokenServices = new TokenServices(
+                tokens, new CredentialVerifier(config, keys, tokens, clock), TokenKey.deriveSecret(secret, "seed"));
     }
 
     /** Aborts the requests in flight whose credentials or permissions are no longer valid. */
@@ -171,15 +177,15 @@ public final class Authenticator implements AutoCloseable {
             @Nullable Identity certified,
             String remoteAddress,
             Consumer<StreamException> onAccessLost) {
-        return authenticate(authorization, certified, remoteAddress, true, onAccessLost);
+        return authenticate(authorization, certified, remoteAddress, Protocol.NATIVE, onAccessLost);
     }
 
     /**
-     * Authenticates a connection that carries many requests. Each of its operations is checked against the current
+     * Authenticates a Kafka connection, which carries many requests. Each of its operations is checked against the current
      * rules, so the loss of a permission denies the operations that need it, but does not abort the connection.
      *
      * @param authorization a bearer token in the form of an Authorization header, or null
-     * @param certified the identity in the connection's client certificate, or null
+     * @param certified the identity that the connection's client certificate or password has proven, or null
      * @param remoteAddress the caller's address, for the audit log
      * @param onAccessLost called at most once, on any thread, when the credential expires or is revoked
      * @throws StreamException.Unauthenticated if the caller has no valid credential
@@ -191,14 +197,14 @@ public final class Authenticator implements AutoCloseable {
             @Nullable Identity certified,
             String remoteAddress,
             Consumer<StreamException> onAccessLost) {
-        return authenticate(authorization, certified, remoteAddress, false, onAccessLost);
+        return authenticate(authorization, certified, remoteAddress, Protocol.KAFKA, onAccessLost);
     }
 
     private AuthenticatedRequest authenticate(
             @Nullable String authorization,
             @Nullable Identity certified,
             String remoteAddress,
-            boolean remembersPermissions,
+            Protocol protocol,
             Consumer<StreamException> onAccessLost) {
         CredentialVerifier verifier = tokenServices().verifier();
         Credential credential;
@@ -210,14 +216,17 @@ public final class Authenticator implements AutoCloseable {
             throw auditDenial("?", remoteAddress, rejected);
         }
         if (!rules.knows(credential.identity())) {
-            throw auditDenial(credential.identity().principal(), remoteAddress, revoked(Outcome.NOT_APPLIED));
+            throw auditDenial(
+                    credential.identity().principal(),
+                    remoteAddress,
+                    revoked(credential.identity(), Outcome.NOT_APPLIED));
         }
         StreamException missing = missingMetadata(credential.identity(), Outcome.NOT_APPLIED);
         if (missing != null) {
             throw missing;
         }
         AuthenticatedRequest request =
-                new AuthenticatedRequest(this, credential, remoteAddress, remembersPermissions, onAccessLost);
+                new AuthenticatedRequest(this, credential, remoteAddress, protocol, onAccessLost);
         inFlight.add(request);
         return request;
     }
@@ -241,9 +250,32 @@ public final class Authenticator implements AutoCloseable {
         return ready;
     }
 
-    static StreamException revoked(Outcome outcome) {
+    /** Returns the current users by name. */
+    public SortedMap<String, User> users() {
+        return rules.users();
+    }
+
+    /**
+     * Returns a secret that all proxies of the namespace share, for values that must look random but be the same on
+     * each of them.
+     *
+     * @throws StreamException.Unavailable if this proxy is starting
+     */
+    public Secret seed() {
+        return tokenServices().seed();
+    }
+
+    /** Returns the store that was passed to {@link #start}, or null if authentication is off. */
+    public @Nullable AccessStore store() {
+        return followed;
+    }
+
+    static StreamException revoked(Identity identity, Outcome outcome) {
         return new StreamException.Unauthenticated(
-                outcome, "the token or certificate was revoked; ask an administrator for a new one");
+                outcome,
+                identity.isUser()
+                        ? "the user was deleted, or its password was revoked; ask an administrator for a new password"
+                        : "the token or certificate was revoked; ask an administrator for a new one");
     }
 
     boolean hasTrustedKey(Credential credential) {

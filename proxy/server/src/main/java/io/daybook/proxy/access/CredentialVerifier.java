@@ -65,6 +65,11 @@ final class CredentialVerifier {
             return credential;
         }
         Secret ticket = parameter(authorization, Ticket.SCHEME);
+        if (parameter(authorization, "Basic") != null) {
+            throw new StreamException.Unauthenticated(
+                    Outcome.NOT_APPLIED,
+                    "authentication is required, and only the Kafka port accepts passwords; send 'Authorization: Bearer TOKEN', or a client certificate");
+        }
         if (ticket == null) {
             throw new StreamException.Unauthenticated(
                     Outcome.NOT_APPLIED,

@@ -26,6 +26,7 @@ final class NamespaceTokens {
     private static final TokenVerifier TICKETS = new TokenVerifier("daybook-tickets", "", Duration.ofDays(2));
     private static final String STREAM_CLAIM = "stream";
     private static final String KEY_CLAIM = "key";
+    private static final String CERTIFICATE_SUBJECT_CLAIM = "dn";
 
     /**
      * The claim that holds the issue time of the credential with which the ticket was requested. When a principal is
@@ -81,6 +82,9 @@ final class NamespaceTokens {
         if (caller.keyFingerprint() != null) {
             claims.put(KEY_CLAIM, caller.keyFingerprint());
         }
+        if (!identity.subject().isEmpty()) {
+            claims.put(CERTIFICATE_SUBJECT_CLAIM, identity.subject());
+        }
         Token token = new Token(identity.token(), identity.principal(), TICKETS.audience(), nowMillis, expires);
         return new Ticket(token.signed(ticketKey, claims), expires);
     }
@@ -99,7 +103,14 @@ final class NamespaceTokens {
         }
         Token token = verified.token();
         return new Credential(
-                new Identity(token.principal(), token.id(), issued, token.expiresMillis(), false),
+                new Identity(
+                        token.principal(),
+                        token.id(),
+                        issued,
+                        token.expiresMillis(),
+                        false,
+                        claims.get(CERTIFICATE_SUBJECT_CLAIM) instanceof String subject ? subject : "",
+                        0),
                 claims.get(KEY_CLAIM) instanceof String fingerprint ? fingerprint : null,
                 stream);
     }

@@ -35,4 +35,13 @@ public interface Appends extends AutoCloseable {
                 : records.stream().mapToLong(LogRecord::contentBytes).sum();
         return records.size() + content;
     }
+
+    /** Returns whether any record has a transaction id, without decoding the records. */
+    static boolean hasTxids(List<LogRecord> records) {
+        return switch (records) {
+            case RecordParts _ -> false;
+            case EncodedRecords encoded -> encoded.hasTxids();
+            default -> records.stream().anyMatch(record -> record.txid() != LogRecord.NO_TXID);
+        };
+    }
 }

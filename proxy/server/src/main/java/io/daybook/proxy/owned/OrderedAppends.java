@@ -114,17 +114,8 @@ final class OrderedAppends implements Appends {
             }
         }
 
-        private boolean hasTxids() {
-            if (records instanceof RecordParts) {
-                return false;
-            }
-            return records instanceof EncodedRecords encoded
-                    ? encoded.hasTxids()
-                    : !records.isEmpty() && records.get(0).txid() != LogRecord.NO_TXID;
-        }
-
         private boolean isUnconditional() {
-            return options.expectedOffset() == AppendOptions.ANY_OFFSET && !hasTxids();
+            return options.expectedOffset() == AppendOptions.ANY_OFFSET && !Appends.hasTxids(records);
         }
 
         /**

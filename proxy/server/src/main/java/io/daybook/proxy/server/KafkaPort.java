@@ -19,6 +19,11 @@ public interface KafkaPort extends AutoCloseable {
     /** Returns the address that the port advertises to clients. */
     HostPort address();
 
+    /** Returns the address that the external listener advertises, or null if there is none. */
+    default @Nullable HostPort externalAddress() {
+        return null;
+    }
+
     /** Starts serving requests. */
     void serve(StreamService service, ProxyComponents components);
 

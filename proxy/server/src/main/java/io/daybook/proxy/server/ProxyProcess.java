@@ -157,11 +157,14 @@ public final class ProxyProcess implements AutoCloseable {
         ClusterBinding binding = new ClusterBinding(
                 cluster.store(), layout, ledgers, namespaceConfig.streamRoot(), namespaceConfig.namespace(), loop);
         SameClusterStore store = new SameClusterStore(cluster.store(), cluster.uri(), layout, loop);
+        // Decoding many ACLs on a loop of the streams would delay appends.
+        ThreadLoop rulesLoop = ThreadLoop.start("db-rules", SystemClock.INSTANCE);
+        closers.push(rulesLoop::close);
         AccessStore access = new AccessStore(
                 SameClusterStore.openForStreams(cluster.store(), cluster.uri(), loop, new Metrics())
                         .join(),
                 binding.resolve().join(),
-                loop);
+                rulesLoop);
 
         // Decoding many offsets or scanning many streams on a loop of the streams would delay appends.
         ThreadLoop lagLoop = ThreadLoop.start("db-lag", SystemClock.INSTANCE);
@@ -188,6 +191,7 @@ public final class ProxyProcess implements AutoCloseable {
                         namespace.registry(),
                         server.url(),
                         kafka,
+                        server.kafkaExternalAddress(),
                         config.client().sessionTimeout(),
                         loop));
             }
@@ -203,7 +207,8 @@ public final class ProxyProcess implements AutoCloseable {
         // Other proxies send Kafka clients to a published address, so that port serves first. They offer streams
         // through gRPC, which serves last, because a partition has no leader while its owner has no Kafka address.
         if (kafka != null) {
-            joinNodeIdCheck(KafkaNodeIds.publish(namespace.registry(), server.url(), kafka, loop));
+            joinNodeIdCheck(KafkaNodeIds.publish(
+                    namespace.registry(), server.url(), kafka, server.kafkaExternalAddress(), loop));
         }
         server.serve(service, groups);
 
@@ -255,6 +260,11 @@ public final class ProxyProcess implements AutoCloseable {
     /** Returns the address for Kafka clients, or nothing if that port is off. */
     public Optional<HostPort> kafkaAddress() {
         return Optional.ofNullable(kafkaAddress);
+    }
+
+    /** Returns the address for Kafka clients in another network, or nothing if that listener is off. */
+    public Optional<HostPort> kafkaExternalAddress() {
+        return Optional.ofNullable(server.kafkaExternalAddress());
     }
 
     /** Returns the access rules of the namespace, which can be used until the proxy is closed. */

@@ -95,8 +95,10 @@ public final class ProxyServer implements AutoCloseable {
     private ProxyServer(ProxyConfig config) {
         this.config = config;
         this.memory = ProxyMemory.of(config.memory(), SystemClock.INSTANCE);
-        this.authenticator =
-                new Authenticator(config.access(), config.tls().clients() != ClientAuth.NONE, SystemClock.INSTANCE);
+        this.authenticator = new Authenticator(
+                config.access(),
+                config.tls().clients() != ClientAuth.NONE || config.kafka().sasl(),
+                SystemClock.INSTANCE);
         TlsConfig files = config.tls().files();
         this.tls = files == null ? null : ProxyTls.open(files);
         this.links = tls == null
@@ -203,6 +205,13 @@ public final class ProxyServer implements AutoCloseable {
                 .listen(config, new KafkaPort.Shared(authenticator, memory, tls, connections));
         kafka = opened;
         return opened.address();
+    }
+
+    /** Returns the advertised address of the external listener for Kafka clients, or null if none is open. */
+    @Nullable
+    HostPort kafkaExternalAddress() {
+        KafkaPort opened = kafka;
+        return opened == null ? null : opened.externalAddress();
     }
 
     /** Adds the metrics of the janitor to the admin port, which must be open. */

@@ -1,74 +1,156 @@
 package io.daybook.proxy.service;
 
+import io.daybook.namespace.access.Acl.Operation;
 import io.daybook.namespace.access.Permission;
 import io.daybook.proxy.access.RequiredPermission;
+import io.daybook.proxy.access.RequiredPermission.OnCluster;
+import io.daybook.proxy.access.RequiredPermission.OnGroup;
+import io.daybook.proxy.access.RequiredPermission.OnSecurity;
+import io.daybook.proxy.access.RequiredPermission.OnStream;
+import io.daybook.proxy.access.RequiredPermission.OrCluster;
 import java.util.List;
 
 /** The operations that a caller can request from a proxy, and the permissions that each requires. */
 public enum Action {
     /** Lists streams. The permission is required for all streams with the requested prefix. */
-    LIST(Scope.PREFIX, Permission.DESCRIBE),
+    LIST,
     /**
      * Watches for changes of stream names. The notifications contain no names, so any authenticated caller may watch.
      */
-    WATCH(Scope.NAMESPACE),
-    CREATE(Scope.STREAM, Permission.CREATE),
-    DESCRIBE(Scope.STREAM, Permission.DESCRIBE),
+    WATCH,
+    CREATE,
+    /** Describes a stream or topic, without its settings. */
+    DESCRIBE,
+    /** Describes a stream with its settings and offsets. */
+    INSPECT,
     /**
      * Changes a stream's settings. This also requires the permission to truncate, because retention and compaction
      * delete records.
      */
-    CONFIGURE(Scope.STREAM, Permission.CREATE, Permission.TRUNCATE),
-    GET_DEFAULTS(Scope.NAMESPACE),
-    SET_DEFAULTS(Scope.NAMESPACE, Permission.CREATE),
-    /** Also requires {@link #CREATE} for the new name. */
-    RENAME(Scope.STREAM, Permission.DELETE),
-    DELETE(Scope.STREAM, Permission.DELETE),
-    TRUNCATE(Scope.STREAM, Permission.TRUNCATE),
-    COMPACT(Scope.STREAM, Permission.TRUNCATE),
-    FORCE_CLOSE(Scope.STREAM, Permission.OWN),
+    CONFIGURE,
+    GET_DEFAULTS,
+    SET_DEFAULTS,
+    /** Also requires {@link #RENAME_TO} for the new name. */
+    RENAME,
+    RENAME_TO,
+    DELETE,
+    TRUNCATE,
+    COMPACT,
+    FORCE_CLOSE,
 
-    APPEND(Scope.STREAM, Permission.APPEND),
-    FENCE(Scope.STREAM, Permission.APPEND),
-    TAKE_OVER(Scope.STREAM, Permission.APPEND),
-    LAST_SEQUENCE(Scope.STREAM, Permission.APPEND),
-    RESOLVE_APPEND(Scope.STREAM, Permission.APPEND),
-    TAIL(Scope.STREAM, Permission.DESCRIBE),
-    SEAL(Scope.STREAM, Permission.OWN),
+    APPEND,
+    FENCE,
+    TAKE_OVER,
+    LAST_SEQUENCE,
+    RESOLVE_APPEND,
+    TAIL,
+    SEAL,
 
     /** Reads a page, follows a stream, or resolves a position. */
-    READ(Scope.STREAM, Permission.READ),
+    READ,
     /** Any operation on a cursor. */
-    CURSOR(Scope.STREAM, Permission.CURSOR),
+    CURSOR,
 
-    LIST_PROXIES(Scope.NAMESPACE),
-    LIST_OWNED(Scope.NAMESPACE, Permission.DESCRIBE),
-    DRAIN(Scope.NAMESPACE, Permission.OWN),
-    MOVE(Scope.STREAM, Permission.OWN);
+    LIST_PROXIES,
+    LIST_OWNED,
+    DRAIN,
+    MOVE,
 
-    private enum Scope {
-        STREAM,
-        PREFIX,
-        NAMESPACE
+    // The remaining operations exist only on the Kafka port.
+
+    DESCRIBE_TOPIC_CONFIGS,
+    ADD_PARTITIONS,
+    DELETE_TOPIC,
+    /** Sets the replication factor of a topic. Also requires {@link #ALTER_CLUSTER}. */
+    REASSIGN,
+    /** Reports the sizes of a topic's partitions. Also requires {@link #DESCRIBE_CLUSTER}. */
+    MEASURE_TOPIC,
+
+    /** Joins a group, or commits its offsets. */
+    CONSUME_IN_GROUP,
+    DESCRIBE_GROUP,
+    /** Includes a group in a listing. */
+    LIST_GROUP,
+    /** Deletes a group, or some of its offsets. */
+    DELETE_GROUP,
+
+    GET_PRODUCER_ID,
+    DESCRIBE_CLUSTER,
+    ALTER_CLUSTER,
+    DESCRIBE_CLUSTER_CONFIGS,
+    ALTER_CLUSTER_CONFIGS,
+    /** Creates a topic of any name. */
+    CREATE_ANY_TOPIC,
+    /** The part of {@link #CREATE} that is granted for one name, which Kafka reports for a topic. */
+    CREATE_NAMED_TOPIC,
+
+    /** Lists ACLs or users. */
+    DESCRIBE_SECURITY,
+    /** Changes ACLs or users. */
+    ALTER_SECURITY;
+
+    /** @param name the stream, topic, group or prefix, or empty if the operation has none */
+    List<RequiredPermission> requiredPermissions(String name) {
+        return switch (this) {
+            case WATCH, GET_DEFAULTS, LIST_PROXIES -> List.of();
+            case LIST -> List.of(RequiredPermission.ofAll(Permission.DESCRIBE, name));
+            case LIST_OWNED -> List.of(RequiredPermission.ofAll(Permission.DESCRIBE, ""));
+            case SET_DEFAULTS -> List.of(RequiredPermission.ofAll(Permission.CREATE, ""));
+            case DRAIN -> List.of(RequiredPermission.ofAll(Permission.OWN, ""));
+
+            case APPEND, LAST_SEQUENCE, RESOLVE_APPEND -> List.of(RequiredPermission.of(Permission.APPEND, name));
+            case READ -> List.of(RequiredPermission.of(Permission.READ, name));
+            case DESCRIBE, TAIL -> List.of(RequiredPermission.of(Permission.DESCRIBE, name));
+            case TRUNCATE, COMPACT -> List.of(RequiredPermission.of(Permission.TRUNCATE, name));
+            case FORCE_CLOSE, SEAL, MOVE -> List.of(RequiredPermission.of(Permission.OWN, name));
+            case CURSOR -> List.of(RequiredPermission.of(Permission.CURSOR, name));
+            case CREATE -> List.of(new OrCluster(RequiredPermission.of(Permission.CREATE, name), Operation.CREATE));
+            case DELETE -> List.of(RequiredPermission.of(Permission.DELETE, name));
+            case INSPECT ->
+                List.of(
+                        RequiredPermission.of(Permission.DESCRIBE, name),
+                        new OnStream(Permission.DESCRIBE, name, Operation.DESCRIBE_CONFIGS, true));
+            case CONFIGURE ->
+                List.of(
+                        new OnStream(Permission.CREATE, name, Operation.ALTER_CONFIGS, false),
+                        new OnStream(Permission.TRUNCATE, name, Operation.ALTER_CONFIGS, false));
+            // Unlike a Kafka producer, the caller can shut other writers out.
+            case FENCE, TAKE_OVER -> List.of(new OnStream(Permission.APPEND, name, Operation.WRITE, false));
+            // Any denial prevents a rename, which would move the records out of its reach, or into it.
+            case RENAME -> List.of(new OnStream(Permission.DELETE, name, Operation.ALL, false));
+            case RENAME_TO -> List.of(new OnStream(Permission.CREATE, name, Operation.ALL, false));
+
+            case DESCRIBE_TOPIC_CONFIGS ->
+                List.of(new OnStream(Permission.DESCRIBE, name, Operation.DESCRIBE_CONFIGS, false));
+            case ADD_PARTITIONS -> List.of(new OnStream(Permission.CREATE, name, Operation.ALTER, false));
+            case DELETE_TOPIC ->
+                List.of(
+                        new OrCluster(RequiredPermission.of(Permission.DELETE, name), Operation.DELETE),
+                        new OrCluster(RequiredPermission.of(Permission.DESCRIBE, name), Operation.DELETE));
+            case REASSIGN -> orCluster(CONFIGURE, name, Operation.ALTER);
+            case MEASURE_TOPIC -> orCluster(DESCRIBE, name, Operation.DESCRIBE);
+
+            case CONSUME_IN_GROUP -> List.of(new OnGroup(name, Operation.READ));
+            case DESCRIBE_GROUP -> List.of(new OnGroup(name, Operation.DESCRIBE));
+            case LIST_GROUP -> orCluster(DESCRIBE_GROUP, name, Operation.DESCRIBE);
+            case DELETE_GROUP -> List.of(new OnGroup(name, Operation.DELETE));
+
+            case GET_PRODUCER_ID -> List.of(new OnCluster(Operation.IDEMPOTENT_WRITE));
+            case DESCRIBE_CLUSTER -> List.of(new OnCluster(Operation.DESCRIBE));
+            case ALTER_CLUSTER -> List.of(new OnCluster(Operation.ALTER));
+            case DESCRIBE_CLUSTER_CONFIGS -> List.of(new OnCluster(Operation.DESCRIBE_CONFIGS));
+            case ALTER_CLUSTER_CONFIGS -> List.of(new OnCluster(Operation.ALTER_CONFIGS));
+            case CREATE_NAMED_TOPIC -> List.of(RequiredPermission.of(Permission.CREATE, name));
+            case CREATE_ANY_TOPIC -> orCluster(SET_DEFAULTS, name, Operation.CREATE);
+
+            case DESCRIBE_SECURITY -> List.of(new OnSecurity(Operation.DESCRIBE));
+            case ALTER_SECURITY -> List.of(new OnSecurity(Operation.ALTER));
+        };
     }
 
-    private final Scope scope;
-
-    @SuppressWarnings("ImmutableEnumChecker") // List.of is immutable
-    private final List<Permission> permissions;
-
-    Action(Scope scope, Permission... permissions) {
-        this.scope = scope;
-        this.permissions = List.of(permissions);
-    }
-
-    List<RequiredPermission> requiredPermissions(String stream) {
-        return permissions.stream()
-                .map(permission -> switch (scope) {
-                    case STREAM -> RequiredPermission.of(permission, stream);
-                    case PREFIX -> RequiredPermission.ofAll(permission, stream);
-                    case NAMESPACE -> RequiredPermission.ofAll(permission, "");
-                })
+    private static List<RequiredPermission> orCluster(Action action, String name, Operation operation) {
+        return action.requiredPermissions(name).stream()
+                .<RequiredPermission>map(permission -> new OrCluster(permission, operation))
                 .toList();
     }
 }

@@ -69,13 +69,28 @@ public final class Caller implements AutoCloseable {
      * Checks that this caller may perform an operation. The service does this for every operation. An adapter can call
      * it earlier, to refuse a request before it reads or decodes the body.
      *
-     * @param stream the name of the stream, the prefix for {@link Action#LIST}, or empty if the operation has neither
+     * @param stream the name of the stream or group, the prefix for {@link Action#LIST}, or else empty
      * @throws StreamException.Denied if the access rules do not permit it
      */
     public void authorize(Action action, String stream) {
         if (request != null) {
             request.authorize(action.requiredPermissions(stream));
         }
+    }
+
+    /** Checks an operation as {@link #authorize} does, but returns false for a denial, which is audited. */
+    public boolean tryAuthorize(Action action, String stream) {
+        try {
+            authorize(action, stream);
+            return true;
+        } catch (StreamException.Denied audited) {
+            return false;
+        }
+    }
+
+    /** Returns whether the port has authentication, so that rules and ACLs apply to this caller. */
+    public boolean isAuthenticated() {
+        return request != null;
     }
 
     /**

@@ -43,6 +43,12 @@ final class Dispatcher {
     /** Runs an operation. {@code name} is the stream or prefix that is passed to {@link Caller#authorize}. */
     <T> CompletableFuture<T> run(
             Caller caller, Action action, String name, Function<Cleanup, CompletableFuture<T>> body) {
+        return runAuthorized(caller, action, name, body);
+    }
+
+    /** Runs an operation that needs no namespace. */
+    static <T> CompletableFuture<T> runAuthorized(
+            Caller caller, Action action, String name, Function<Cleanup, CompletableFuture<T>> body) {
         CompletableFuture<T> result = new CompletableFuture<>();
         try {
             caller.authorize(action, name);

@@ -96,7 +96,7 @@ public final class StreamOperations {
 
     /** Describes a stream, with its configuration and committed tail. */
     public CompletableFuture<StreamInfo> describe(Caller caller, StreamRef stream) {
-        return dispatcher.runOn(caller, Action.DESCRIBE, stream, LogStream::describe);
+        return dispatcher.runOn(caller, Action.INSPECT, stream, LogStream::describe);
     }
 
     /** Returns the first and the last transaction id of a stream. */
@@ -189,7 +189,7 @@ public final class StreamOperations {
     /** Renames a stream. A request with an id also succeeds if the stream already has the name {@code next}. */
     public CompletableFuture<Void> rename(Caller caller, StreamRef stream, String next, OptionalLong nameVersion) {
         return dispatcher.run(caller, Action.RENAME, stream.name(), cleanup -> {
-            caller.authorize(Action.CREATE, next);
+            caller.authorize(Action.RENAME_TO, next);
             return requests.rename(stream.name(), stream.idOrZero(), next, nameVersion);
         });
     }

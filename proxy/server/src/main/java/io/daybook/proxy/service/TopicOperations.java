@@ -11,6 +11,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.ToIntFunction;
 import java.util.function.UnaryOperator;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -33,7 +34,7 @@ public final class TopicOperations {
 
     /** Describes a topic from its current metadata. */
     public CompletableFuture<TopicInfo> describe(Caller caller, String name) {
-        return dispatcher.run(caller, Action.DESCRIBE, name, cleanup -> topics().find(name));
+        return dispatcher.run(caller, Action.DESCRIBE_TOPIC_CONFIGS, name, cleanup -> topics().find(name));
     }
 
     /** Returns the configuration of new topics: the defaults of the namespace, with event times. */
@@ -126,7 +127,7 @@ public final class TopicOperations {
     /** Adds partitions to a topic, unless {@code check} throws for its current state. */
     public CompletableFuture<Void> grow(
             Caller caller, String name, int partitions, Consumer<TopicInfo> check, boolean validateOnly) {
-        return withTopic(caller, Action.CREATE, name, topic -> {
+        return withTopic(caller, Action.ADD_PARTITIONS, name, topic -> {
             int count = topic.partitions().size();
             Topics.checkGrowth(name, count, partitions);
             check.accept(topic);
@@ -155,7 +156,29 @@ public final class TopicOperations {
      */
     public CompletableFuture<Void> configureFrom(
             Caller caller, String name, Function<TopicInfo, UnaryOperator<TopicConfig>> plan, boolean validateOnly) {
-        return withTopic(caller, Action.CONFIGURE, name, topic -> {
+        return configureFrom(caller, Action.CONFIGURE, name, plan, validateOnly);
+    }
+
+    /** Sets the replication factor that a topic reports. {@code factor} computes it from the topic, or throws. */
+    public CompletableFuture<Void> reassign(Caller caller, String name, ToIntFunction<TopicInfo> factor) {
+        return configureFrom(
+                caller,
+                Action.REASSIGN,
+                name,
+                topic -> {
+                    int next = factor.applyAsInt(topic);
+                    return config -> config.withReplicationFactor(next);
+                },
+                false);
+    }
+
+    private CompletableFuture<Void> configureFrom(
+            Caller caller,
+            Action action,
+            String name,
+            Function<TopicInfo, UnaryOperator<TopicConfig>> plan,
+            boolean validateOnly) {
+        return withTopic(caller, action, name, topic -> {
             UnaryOperator<TopicConfig> change = plan.apply(topic);
             TopicConfig next = change.apply(topic.config());
             if (validateOnly) {
@@ -172,12 +195,12 @@ public final class TopicOperations {
 
     /** Deletes the topic with a name, and returns its last description. */
     public CompletableFuture<TopicInfo> delete(Caller caller, String name) {
-        return withTopic(caller, Action.DELETE, name, this::delete);
+        return withTopic(caller, Action.DELETE_TOPIC, name, this::delete);
     }
 
     /** Deletes a topic that the caller has looked up, and never a later topic of the same name. */
     public CompletableFuture<Void> delete(Caller caller, String name, StreamId id) {
-        return dispatcher.run(caller, Action.DELETE, name, cleanup -> topics().delete(name, id));
+        return dispatcher.run(caller, Action.DELETE_TOPIC, name, cleanup -> topics().delete(name, id));
     }
 
     private <T> CompletableFuture<T> withTopic(

@@ -57,7 +57,7 @@ public final class WriteOperations {
             Caller caller, StreamRef stream, List<LogRecord> records, AppendOptions requested) {
         AppendOptions options = markIfByName(stream, requested);
         return dispatcher.run(caller, Action.APPEND, stream, cleanup -> {
-            checkNotEmpty(records);
+            check(caller, stream, records, options);
             CompletableFuture<Appended> appended = router.route(
                     caller,
                     stream,
@@ -81,7 +81,7 @@ public final class WriteOperations {
      * @throws StreamException.Denied if the caller may not append to the stream
      */
     public Appends openSession(Caller caller, StreamRef stream, Optional<String> unreachable) {
-        return checked(stream, owned.openSession(authorizeSession(caller, stream, unreachable), caller.hops()));
+        return checked(caller, stream, owned.openSession(authorizeSession(caller, stream, unreachable), caller.hops()));
     }
 
     /**
@@ -92,6 +92,7 @@ public final class WriteOperations {
     public Appends openPacedSession(
             Caller caller, StreamRef stream, boolean followsOwner, Consumer<Duration> pause, BooleanSupplier exempt) {
         return checked(
+                caller,
                 stream,
                 owned.openPacedSession(
                         authorizeSession(caller, stream, Optional.empty()), followsOwner, pause, exempt));
@@ -104,12 +105,12 @@ public final class WriteOperations {
                 .withCaller(caller.quotaName());
     }
 
-    private Appends checked(StreamRef stream, Appends ordered) {
+    private Appends checked(Caller caller, StreamRef stream, Appends ordered) {
         return new Appends() {
-            /** Throws Invalid if there are no records, after which the adapter must not submit further appends. */
+            /** Throws Invalid if there are no records, or Denied, after which the adapter must not submit further appends. */
             @Override
             public CompletableFuture<AppendResult> append(List<LogRecord> records, AppendOptions options) {
-                checkNotEmpty(records);
+                check(caller, stream, records, options);
                 CompletableFuture<AppendResult> appended = ordered.append(records, markIfByName(stream, options));
                 return stream.id().isEmpty()
                         ? MissingStream.forAppend(appended)
@@ -130,7 +131,11 @@ public final class WriteOperations {
                 : options;
     }
 
-    private static void checkNotEmpty(List<LogRecord> records) {
+    private static void check(Caller caller, StreamRef stream, List<LogRecord> records, AppendOptions options) {
+        // A high fencing token or txid makes the stream reject the appends of other writers.
+        if (options.fence() != AppendOptions.NO_FENCE || options.proxied().leader() || Appends.hasTxids(records)) {
+            caller.authorize(Action.FENCE, stream.name());
+        }
         if (records.isEmpty()) {
             throw new StreamException.Invalid("the request contains no records; send at least one");
         }

@@ -101,10 +101,19 @@ public final class TokenKey {
 
     /** Returns an HMAC key derived from {@code secret}. Keys for different purposes reject each other's tokens. */
     public static TokenKey derive(byte[] secret, String purpose) {
+        return secret(hmac(secret, purpose));
+    }
+
+    /** Derives a secret as {@link #derive} does, and returns it in base64. */
+    public static Secret deriveSecret(byte[] secret, String purpose) {
+        return Secret.of(Base64.getEncoder().encodeToString(hmac(secret, purpose)));
+    }
+
+    private static byte[] hmac(byte[] secret, String purpose) {
         try {
             Mac mac = Mac.getInstance("HmacSHA256");
             mac.init(hmacKey(secret));
-            return secret(mac.doFinal(purpose.getBytes(StandardCharsets.UTF_8)));
+            return mac.doFinal(purpose.getBytes(StandardCharsets.UTF_8));
         } catch (GeneralSecurityException e) {
             throw new IllegalStateException("this JDK has no HmacSHA256", e);
         }

@@ -13,6 +13,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 final class KafkaNodeIdsTest {
@@ -22,13 +23,18 @@ final class KafkaNodeIdsTest {
     private final SimWorld world = new SimWorld(1);
 
     private CompletableFuture<Void> start(String process, String url, String kafkaAddress) {
+        return start(process, url, kafkaAddress, null);
+    }
+
+    private CompletableFuture<Void> start(
+            String process, String url, String kafkaAddress, @Nullable HostPort external) {
         SimNode node = world.node(process);
         Instances registry = new Instances(node.metaStore(), LAYOUT, node.entropy(), node.loop("main"), url, "");
         return registry.register(SESSION_TIMEOUT)
                 .thenCompose(registered -> KafkaNodeIds.awaitFree(
-                        registry, url, HostPort.parse(kafkaAddress), SESSION_TIMEOUT, node.loop("main")))
-                .thenCompose(
-                        free -> KafkaNodeIds.publish(registry, url, HostPort.parse(kafkaAddress), node.loop("main")));
+                        registry, url, HostPort.parse(kafkaAddress), external, SESSION_TIMEOUT, node.loop("main")))
+                .thenCompose(free ->
+                        KafkaNodeIds.publish(registry, url, HostPort.parse(kafkaAddress), external, node.loop("main")));
     }
 
     @Test
@@ -58,6 +64,19 @@ final class KafkaNodeIdsTest {
         world.runFor(SESSION_TIMEOUT.multipliedBy(3));
 
         assertThat(both).anyMatch(CompletableFuture::isCompletedExceptionally);
+    }
+
+    @Test
+    void givesAnExternalAddressToAnotherProxyOnlyAfterItsOwnerHasEnded() {
+        world.tolerate(IllegalArgumentException.class::isInstance);
+        HostPort external = new HostPort("kafka.example", 9094);
+        world.await(start("a", "http://a", "a:9092", external));
+
+        assertThatThrownBy(() -> world.await(start("b", "http://b", "b:9092", external)))
+                .hasMessageContainingAll("http://a", "proxy.kafka.external.advertised");
+
+        world.node("a").kill();
+        world.await(start("c", "http://c", "c:9092", external));
     }
 
     @Test

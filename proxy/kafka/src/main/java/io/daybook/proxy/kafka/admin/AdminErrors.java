@@ -6,6 +6,7 @@ import io.daybook.proxy.service.Action;
 import io.daybook.proxy.service.Caller;
 import io.daybook.stream.StreamException;
 import org.apache.kafka.common.errors.ApiException;
+import org.apache.kafka.common.errors.ClusterAuthorizationException;
 import org.apache.kafka.common.errors.InvalidTopicException;
 import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 import org.apache.kafka.common.protocol.Errors;
@@ -29,6 +30,15 @@ final class AdminErrors {
             Topics.checkName(topic);
         } catch (StreamException.Invalid invalid) {
             throw new InvalidTopicException(invalid.getMessage());
+        }
+    }
+
+    /** Throws unless the caller may perform an action on the cluster. */
+    static void checkCluster(Caller caller, Action action) {
+        try {
+            caller.authorize(action, "");
+        } catch (StreamException.Denied denied) {
+            throw new ClusterAuthorizationException(denied.getMessage(), denied);
         }
     }
 

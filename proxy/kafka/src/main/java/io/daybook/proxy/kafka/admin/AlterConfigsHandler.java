@@ -93,6 +93,9 @@ final class AlterConfigsHandler implements ApiHandler {
                 resources,
                 resource -> List.of(resource.resourceType(), resource.resourceName()),
                 resource -> {
+                    if (resource.resourceType() == ConfigResource.Type.BROKER.id()) {
+                        AdminErrors.checkCluster(caller, Action.ALTER_CLUSTER_CONFIGS);
+                    }
                     if (onlyDeletesBrokerConfigs(resource)) {
                         return CompletableFuture.completedFuture(result(resource, ApiError.NONE));
                     }

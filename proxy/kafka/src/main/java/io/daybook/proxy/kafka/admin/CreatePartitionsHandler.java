@@ -44,7 +44,7 @@ final class CreatePartitionsHandler implements ApiHandler {
 
     private CompletableFuture<CreatePartitionsTopicResult> grow(
             Caller caller, CreatePartitionsTopic topic, boolean validateOnly) {
-        AdminErrors.checkExistingTopic(caller, Action.CREATE, topic.name());
+        AdminErrors.checkExistingTopic(caller, Action.ADD_PARTITIONS, topic.name());
         return topics.grow(caller, topic.name(), topic.count(), found -> checkAssignments(topic, found), validateOnly)
                 .whenComplete((grown, failure) -> catalog.invalidate(topic.name()))
                 .thenApply(grown -> result(topic, ApiError.NONE));

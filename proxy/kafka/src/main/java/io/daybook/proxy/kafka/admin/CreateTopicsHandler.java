@@ -64,6 +64,7 @@ final class CreateTopicsHandler implements ApiHandler {
                             check(request.caller(), topic, partitions);
                             return defaults.thenCompose(
                                             config -> create(request.caller(), topic, config, data.validateOnly()))
+                                    .thenApply(result -> hideConfigsUnlessPermitted(request.caller(), result))
                                     .exceptionallyCompose(failure -> failAsExisting(request.caller(), topic, failure));
                         },
                         CreateTopicsHandler::failed)
@@ -170,6 +171,16 @@ final class CreateTopicsHandler implements ApiHandler {
                                     setting.source(config, defaults.config()).id()));
         }
         return result;
+    }
+
+    private static CreatableTopicResult hideConfigsUnlessPermitted(Caller caller, CreatableTopicResult result) {
+        return caller.permits(Action.DESCRIBE_TOPIC_CONFIGS, result.name())
+                ? result
+                : new CreatableTopicResult()
+                        .setName(result.name())
+                        .setTopicId(result.topicId())
+                        .setErrorMessage(null)
+                        .setTopicConfigErrorCode(Errors.TOPIC_AUTHORIZATION_FAILED.code());
     }
 
     private TopicConfig config(CreatableTopic topic, TopicDefaults defaults) {

@@ -52,7 +52,7 @@ final class DeleteTopicsHandler implements ApiHandler {
     }
 
     private CompletableFuture<DeletableTopicResult> deleteByName(Caller caller, String name) {
-        AdminErrors.checkExistingTopic(caller, Action.DELETE, name);
+        AdminErrors.checkExistingTopic(caller, Action.DELETE_TOPIC, name);
         return topics.delete(caller, name)
                 .whenComplete((deleted, failure) -> catalog.invalidate(name))
                 .thenApply(deleted -> new DeletableTopicResult().setName(name).setTopicId(Topic.idOf(deleted.id())));

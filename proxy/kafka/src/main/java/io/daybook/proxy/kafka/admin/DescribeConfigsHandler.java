@@ -82,6 +82,9 @@ final class DescribeConfigsHandler implements ApiHandler {
         ConfigResource.Type type = ConfigResource.Type.forId(resource.resourceType());
         Predicate<String> requested =
                 name -> requestsAll(resource) || resource.configurationKeys().contains(name);
+        if (type == ConfigResource.Type.BROKER || type == ConfigResource.Type.BROKER_LOGGER) {
+            AdminErrors.checkCluster(caller, Action.DESCRIBE_CLUSTER_CONFIGS);
+        }
         if (type == ConfigResource.Type.BROKER && broker.isSelf(resource.resourceName())) {
             return defaults.thenApply(fallback -> broker.describe(fallback, synonyms).stream()
                     .filter(entry -> requested.test(entry.name()))
@@ -93,7 +96,7 @@ final class DescribeConfigsHandler implements ApiHandler {
         if (type != ConfigResource.Type.TOPIC) {
             throw new InvalidRequestException("Daybook has no configs for resources of type " + type);
         }
-        AdminErrors.checkTopic(caller, Action.DESCRIBE, resource.resourceName());
+        AdminErrors.checkTopic(caller, Action.DESCRIBE_TOPIC_CONFIGS, resource.resourceName());
         return topics.describe(caller, resource.resourceName())
                 .thenApply(TopicInfo::described)
                 .thenCombine(

@@ -54,16 +54,12 @@ final class ReassignmentsHandler implements ApiHandler {
     }
 
     private CompletableFuture<ReassignableTopicResponse> reassign(Caller caller, ReassignableTopic topic) {
-        AdminErrors.checkTopic(caller, Action.CONFIGURE, topic.name());
-        return topics.configureFrom(
+        AdminErrors.checkTopic(caller, Action.REASSIGN, topic.name());
+        return topics.reassign(
                         caller,
                         topic.name(),
-                        found -> {
-                            int factor = replicationFactor(
-                                    topic.partitions(), found.partitions().size());
-                            return config -> config.withReplicationFactor(factor);
-                        },
-                        false)
+                        found -> replicationFactor(
+                                topic.partitions(), found.partitions().size()))
                 .whenComplete((changed, failure) -> catalog.invalidate(topic.name()))
                 .thenApply(changed -> result(topic, ApiError.NONE));
     }

@@ -1,8 +1,10 @@
 package io.daybook.proxy.kafka.admin;
 
+import io.daybook.proxy.kafka.api.ApiHandler;
 import io.daybook.proxy.kafka.api.ApiRegistry;
 import io.daybook.proxy.kafka.api.TopicCatalog;
 import io.daybook.proxy.server.KafkaPortConfig;
+import io.daybook.proxy.service.Action;
 import io.daybook.proxy.service.TopicOperations;
 import java.util.HashMap;
 import java.util.List;
@@ -63,20 +65,28 @@ public final class TopicAdminApis {
         AlterConfigsHandler alter = new AlterConfigsHandler(topics, catalog);
         apis.add(ApiKeys.INCREMENTAL_ALTER_CONFIGS, 0, 1, alter);
         apis.add(ApiKeys.ALTER_CONFIGS, 0, 2, alter::replace);
-        apis.add(ApiKeys.ALTER_PARTITION_REASSIGNMENTS, 0, 0, new ReassignmentsHandler(topics, catalog, assignments));
+        apis.add(
+                ApiKeys.ALTER_PARTITION_REASSIGNMENTS,
+                0,
+                0,
+                ApiHandler.requiring(Action.ALTER_CLUSTER, new ReassignmentsHandler(topics, catalog, assignments)));
         // A partition moves without copying data, so no reassignment is ever in progress.
         apis.add(
                 ApiKeys.LIST_PARTITION_REASSIGNMENTS,
                 0,
                 0,
-                request -> CompletableFuture.completedFuture(new ListPartitionReassignmentsResponse(
-                        new ListPartitionReassignmentsResponseData().setErrorMessage(null))));
+                ApiHandler.requiring(
+                        Action.DESCRIBE_CLUSTER,
+                        request -> CompletableFuture.completedFuture(new ListPartitionReassignmentsResponse(
+                                new ListPartitionReassignmentsResponseData().setErrorMessage(null)))));
         // No quota can be set through Kafka's protocol. kafka-python infers the broker's version from this API.
         apis.add(
                 ApiKeys.DESCRIBE_CLIENT_QUOTAS,
                 0,
                 1,
-                request -> CompletableFuture.completedFuture(new DescribeClientQuotasResponse(
-                        new DescribeClientQuotasResponseData().setErrorMessage(null))));
+                ApiHandler.requiring(
+                        Action.DESCRIBE_CLUSTER_CONFIGS,
+                        request -> CompletableFuture.completedFuture(new DescribeClientQuotasResponse(
+                                new DescribeClientQuotasResponseData().setErrorMessage(null)))));
     }
 }

@@ -1,6 +1,8 @@
 package io.daybook.proxy.kafka.api;
 
+import io.daybook.proxy.service.Action;
 import java.util.concurrent.CompletableFuture;
+import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.AbstractResponse;
 import org.jspecify.annotations.Nullable;
 
@@ -17,4 +19,12 @@ public interface ApiHandler {
      *     connection is closed. It is cancelled if the connection closes first.
      */
     CompletableFuture<? extends @Nullable AbstractResponse> handle(KafkaRequest request);
+
+    /** Returns a handler that refuses the whole request unless the caller may perform an action on the cluster. */
+    static ApiHandler requiring(Action action, ApiHandler handler) {
+        return request -> request.caller().tryAuthorize(action, "")
+                ? handler.handle(request)
+                : CompletableFuture.completedFuture(
+                        request.message().getErrorResponse(0, Errors.CLUSTER_AUTHORIZATION_FAILED.exception()));
+    }
 }

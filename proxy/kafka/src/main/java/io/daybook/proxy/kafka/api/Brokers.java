@@ -5,7 +5,8 @@ import java.util.Optional;
 import org.apache.kafka.common.Node;
 
 /**
- * The proxies that have a port for Kafka clients.
+ * The proxies that have a port for Kafka clients. Unless a method takes a {@link Listener}, it returns their internal
+ * addresses.
  *
  * <p>Thread safety: thread-safe. The methods respond from memory.
  */
@@ -19,6 +20,14 @@ public interface Brokers {
 
     /** Returns all brokers, including this proxy. */
     List<Node> all();
+
+    /** Returns a broker with the address of one of its listeners, or nothing if it lacks that listener. */
+    Optional<Node> on(Listener listener, Node broker);
+
+    /** Returns the brokers that have a listener, with its addresses. */
+    default List<Node> all(Listener listener) {
+        return all().stream().flatMap(broker -> on(listener, broker).stream()).toList();
+    }
 
     /** Returns the proxy with a URL, or nothing if it is not registered or has no Kafka port. */
     Optional<Node> at(String url);

@@ -19,6 +19,11 @@ public record KafkaRequest(RequestContext context, AbstractRequest message, Call
         return context.apiVersion();
     }
 
+    /** Returns the listener to which the client has connected. */
+    public Listener listener() {
+        return Listener.of(context.listenerName());
+    }
+
     /** Returns the body as the request class of its API. */
     public <T extends AbstractRequest> T message(Class<T> type) {
         return type.cast(message);

@@ -1,6 +1,7 @@
 package io.daybook.proxy.kafka.group;
 
 import io.daybook.proxy.kafka.api.KafkaRequest;
+import io.daybook.proxy.service.Action;
 import io.daybook.proxy.service.Caller;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
@@ -42,8 +43,9 @@ record CoordinatorRequest(KafkaRequest request, RunningCoordinator running) {
         return CompletableFuture.completedFuture(request.message().getErrorResponse(0, error.exception()));
     }
 
-    /** Serves the request if the caller may use the group. */
-    CompletableFuture<AbstractResponse> ifPermitted(String group, Supplier<CompletableFuture<AbstractResponse>> serve) {
-        return GroupAccess.mayUse(caller(), group) ? serve.get() : fail(Errors.GROUP_AUTHORIZATION_FAILED);
+    /** Serves the request if the caller may perform an action on the group. */
+    CompletableFuture<AbstractResponse> ifPermitted(
+            Action action, String group, Supplier<CompletableFuture<AbstractResponse>> serve) {
+        return caller().tryAuthorize(action, group) ? serve.get() : fail(Errors.GROUP_AUTHORIZATION_FAILED);
     }
 }

@@ -5,7 +5,7 @@ import io.daybook.proxy.grouplog.GroupLogs;
 import io.daybook.proxy.kafka.api.ApiHandler;
 import io.daybook.proxy.kafka.api.Brokers;
 import io.daybook.proxy.kafka.api.KafkaRequest;
-import io.daybook.proxy.service.Caller;
+import io.daybook.proxy.service.Action;
 import io.daybook.stream.StreamException;
 import java.util.HashMap;
 import java.util.List;
@@ -52,7 +52,7 @@ final class FindCoordinatorHandler implements ApiHandler {
         }
         Map<Integer, CompletableFuture<String>> owners = new HashMap<>();
         List<CompletableFuture<Coordinator>> found = keys.stream()
-                .map(key -> find(request.caller(), data.keyType(), key, owners))
+                .map(key -> find(request, data.keyType(), key, owners))
                 .toList();
         return Futures.all(found).thenApply(coordinators -> {
             return new FindCoordinatorResponse(
@@ -64,7 +64,7 @@ final class FindCoordinatorHandler implements ApiHandler {
 
     /** Finds one coordinator. {@code owners} holds the lookups of the request by shard, so that each is done once. */
     private CompletableFuture<Coordinator> find(
-            Caller caller, byte type, String key, Map<Integer, CompletableFuture<String>> owners) {
+            KafkaRequest request, byte type, String key, Map<Integer, CompletableFuture<String>> owners) {
         if (type == CoordinatorType.TRANSACTION.id()) {
             return CompletableFuture.completedFuture(
                     error(key, Errors.TRANSACTIONAL_ID_AUTHORIZATION_FAILED, NO_TRANSACTIONS));
@@ -73,19 +73,22 @@ final class FindCoordinatorHandler implements ApiHandler {
             return CompletableFuture.completedFuture(
                     error(key, Errors.INVALID_REQUEST, "Daybook coordinates only consumer groups"));
         }
-        if (!GroupAccess.mayUse(caller, key)) {
+        if (!request.caller().tryAuthorize(Action.DESCRIBE_GROUP, key)) {
             return CompletableFuture.completedFuture(error(
                     key,
                     Errors.GROUP_AUTHORIZATION_FAILED,
-                    "a group requires the permission 'cursor' on .groups/GROUP"));
+                    "a group requires an ACL, or the permission 'cursor' on .groups/GROUP"));
         }
         return owners.computeIfAbsent(GroupShard.indexOf(key), logs::coordinator)
                 .handle((owner, failure) -> {
                     if (failure == null) {
                         return brokers.at(owner)
+                                .flatMap(node -> brokers.on(request.listener(), node))
                                 .map(node -> FindCoordinatorResponse.prepareCoordinatorResponse(Errors.NONE, key, node))
                                 .orElseGet(() -> error(
-                                        key, Errors.COORDINATOR_NOT_AVAILABLE, "the group's owner is not a broker"));
+                                        key,
+                                        Errors.COORDINATOR_NOT_AVAILABLE,
+                                        "the group's owner is not a broker on this listener"));
                     }
                     if (Futures.cause(failure) instanceof StreamException unavailable) {
                         return error(key, Errors.COORDINATOR_NOT_AVAILABLE, unavailable.getMessage());

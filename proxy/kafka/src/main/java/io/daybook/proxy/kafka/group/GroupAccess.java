@@ -2,38 +2,20 @@ package io.daybook.proxy.kafka.group;
 
 import io.daybook.proxy.service.Action;
 import io.daybook.proxy.service.Caller;
-import io.daybook.stream.StreamException;
-import java.util.Set;
 import org.apache.kafka.common.acl.AclOperation;
-import org.apache.kafka.common.utils.Utils;
 
-/** Checks the permissions of group requests. */
+/** Reports the permissions of a caller on a group. */
 final class GroupAccess {
-    private static final String GROUP_PREFIX = ".groups/";
-
-    /** The permission for a group covers all of Kafka's operations on it. */
-    static final int GROUP_OPERATIONS = Utils.to32BitField(
-            Set.of(AclOperation.READ.code(), AclOperation.DESCRIBE.code(), AclOperation.DELETE.code()));
-
     private GroupAccess() {}
 
-    /** Returns whether the caller may use a group that it has named. A denial is audited. */
-    static boolean mayUse(Caller caller, String group) {
-        return may(caller, Action.CURSOR, GROUP_PREFIX + group);
+    /** Returns the permitted operations as a bit set of Kafka's ACL operations. */
+    static int operations(Caller caller, String group) {
+        return bit(AclOperation.READ, caller.permits(Action.CONSUME_IN_GROUP, group))
+                | bit(AclOperation.DESCRIBE, caller.permits(Action.DESCRIBE_GROUP, group))
+                | bit(AclOperation.DELETE, caller.permits(Action.DELETE_GROUP, group));
     }
 
-    /** Returns whether a list for the caller includes a group. */
-    static boolean maySee(Caller caller, String group) {
-        return caller.permits(Action.CURSOR, GROUP_PREFIX + group);
-    }
-
-    /** Returns whether the caller may perform an action on a topic that it has named. A denial is audited. */
-    static boolean may(Caller caller, Action action, String name) {
-        try {
-            caller.authorize(action, name);
-            return true;
-        } catch (StreamException.Denied denied) {
-            return false;
-        }
+    private static int bit(AclOperation operation, boolean permitted) {
+        return permitted ? 1 << operation.code() : 0;
     }
 }

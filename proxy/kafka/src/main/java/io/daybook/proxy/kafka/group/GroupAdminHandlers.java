@@ -32,10 +32,10 @@ final class GroupAdminHandlers {
 
     /** The groups that a request names, split by the caller's permission. */
     private record NamedGroups(List<String> permitted, List<String> denied) {
-        static NamedGroups of(CoordinatorRequest request, List<String> groups) {
+        static NamedGroups of(CoordinatorRequest request, Action action, List<String> groups) {
             NamedGroups named = new NamedGroups(new ArrayList<>(), new ArrayList<>());
             for (String group : new LinkedHashSet<>(groups)) {
-                (GroupAccess.mayUse(request.caller(), group) ? named.permitted : named.denied).add(group);
+                (request.caller().tryAuthorize(action, group) ? named.permitted : named.denied).add(group);
             }
             return named;
         }
@@ -48,21 +48,21 @@ final class GroupAdminHandlers {
                         request.context(),
                         request.message(ListGroupsRequest.class).data())
                 .thenApply(listed -> new ListGroupsResponse(listed.setGroups(listed.groups().stream()
-                        .filter(group -> GroupAccess.maySee(request.caller(), group.groupId()))
+                        .filter(group -> request.caller().permits(Action.LIST_GROUP, group.groupId()))
                         .toList())));
     }
 
     static CompletableFuture<AbstractResponse> describe(CoordinatorRequest request) {
         DescribeGroupsRequestData data =
                 request.message(DescribeGroupsRequest.class).data();
-        NamedGroups groups = NamedGroups.of(request, data.groups());
+        NamedGroups groups = NamedGroups.of(request, Action.DESCRIBE_GROUP, data.groups());
         return request.coordinator()
                 .describeGroups(request.context(), groups.permitted())
                 .thenApply(described -> {
                     DescribeGroupsResponseData response = new DescribeGroupsResponseData();
                     for (DescribeGroupsResponseData.DescribedGroup group : described) {
                         if (data.includeAuthorizedOperations() && group.errorCode() == Errors.NONE.code()) {
-                            group.setAuthorizedOperations(GroupAccess.GROUP_OPERATIONS);
+                            group.setAuthorizedOperations(GroupAccess.operations(request.caller(), group.groupId()));
                         }
                         response.groups().add(group);
                     }
@@ -74,14 +74,14 @@ final class GroupAdminHandlers {
     static CompletableFuture<AbstractResponse> describeConsumerGroups(CoordinatorRequest request) {
         ConsumerGroupDescribeRequestData data =
                 request.message(ConsumerGroupDescribeRequest.class).data();
-        NamedGroups groups = NamedGroups.of(request, data.groupIds());
+        NamedGroups groups = NamedGroups.of(request, Action.DESCRIBE_GROUP, data.groupIds());
         return request.coordinator()
                 .consumerGroupDescribe(request.context(), groups.permitted())
                 .thenApply(described -> {
                     ConsumerGroupDescribeResponseData response = new ConsumerGroupDescribeResponseData();
                     for (ConsumerGroupDescribeResponseData.DescribedGroup group : described) {
                         if (data.includeAuthorizedOperations() && group.errorCode() == Errors.NONE.code()) {
-                            group.setAuthorizedOperations(GroupAccess.GROUP_OPERATIONS);
+                            group.setAuthorizedOperations(GroupAccess.operations(request.caller(), group.groupId()));
                         }
                         response.groups().add(hideIfTopicIsDenied(request.caller(), group));
                     }
@@ -107,7 +107,9 @@ final class GroupAdminHandlers {
 
     static CompletableFuture<AbstractResponse> delete(CoordinatorRequest request) {
         NamedGroups groups = NamedGroups.of(
-                request, request.message(DeleteGroupsRequest.class).data().groupsNames());
+                request,
+                Action.DELETE_GROUP,
+                request.message(DeleteGroupsRequest.class).data().groupsNames());
         return request.coordinator()
                 .deleteGroups(request.context(), groups.permitted(), BufferSupplier.NO_CACHING)
                 .thenApply(results -> {

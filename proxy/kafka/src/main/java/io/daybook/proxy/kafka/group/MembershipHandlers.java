@@ -34,6 +34,7 @@ final class MembershipHandlers {
     CompletableFuture<AbstractResponse> join(CoordinatorRequest request) {
         JoinGroupRequestData data = request.message(JoinGroupRequest.class).data();
         return request.ifPermitted(
+                Action.CONSUME_IN_GROUP,
                 data.groupId(),
                 () -> request.coordinator()
                         .joinGroup(request.context(), data, BufferSupplier.NO_CACHING)
@@ -46,6 +47,7 @@ final class MembershipHandlers {
             return request.fail(Errors.INCONSISTENT_GROUP_PROTOCOL);
         }
         return request.ifPermitted(
+                Action.CONSUME_IN_GROUP,
                 sync.data().groupId(),
                 () -> request.coordinator()
                         .syncGroup(request.context(), sync.data(), BufferSupplier.NO_CACHING)
@@ -55,6 +57,7 @@ final class MembershipHandlers {
     CompletableFuture<AbstractResponse> heartbeat(CoordinatorRequest request) {
         HeartbeatRequestData data = request.message(HeartbeatRequest.class).data();
         return request.ifPermitted(
+                Action.CONSUME_IN_GROUP,
                 data.groupId(),
                 () -> request.coordinator().heartbeat(request.context(), data).thenApply(HeartbeatResponse::new));
     }
@@ -62,6 +65,7 @@ final class MembershipHandlers {
     CompletableFuture<AbstractResponse> leave(CoordinatorRequest request) {
         LeaveGroupRequestData data = request.message(LeaveGroupRequest.class).normalizedData();
         return request.ifPermitted(
+                Action.CONSUME_IN_GROUP,
                 data.groupId(),
                 () -> request.coordinator()
                         .leaveGroup(request.context(), data)
@@ -74,6 +78,7 @@ final class MembershipHandlers {
         // The names are sent only when the subscription changes.
         List<String> names = Objects.requireNonNullElse(data.subscribedTopicNames(), List.of());
         return request.ifPermitted(
+                Action.CONSUME_IN_GROUP,
                 data.groupId(),
                 () -> NamedTopics.lookUp(catalog, request.caller(), Action.DESCRIBE, names.stream())
                         .thenCompose(topics -> topics.any(Errors.TOPIC_AUTHORIZATION_FAILED)

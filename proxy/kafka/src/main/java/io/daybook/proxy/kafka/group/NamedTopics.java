@@ -35,7 +35,7 @@ final class NamedTopics {
         names.distinct()
                 .forEach(name -> lookups.put(
                         name,
-                        GroupAccess.may(caller, action, name)
+                        caller.tryAuthorize(action, name)
                                 ? catalog.topic(name).handle((topic, failure) -> new Lookup(topic, errorOf(failure)))
                                 : CompletableFuture.completedFuture(
                                         new Lookup(null, Errors.TOPIC_AUTHORIZATION_FAILED))));

@@ -50,7 +50,7 @@ final class OffsetCommitHandler implements ApiHandler {
     public CompletableFuture<AbstractResponse> handle(KafkaRequest request) {
         OffsetCommitRequestData data =
                 request.message(OffsetCommitRequest.class).data();
-        if (!GroupAccess.mayUse(request.caller(), data.groupId())) {
+        if (!request.caller().tryAuthorize(Action.CONSUME_IN_GROUP, data.groupId())) {
             return CompletableFuture.completedFuture(
                     request.message().getErrorResponse(0, Errors.GROUP_AUTHORIZATION_FAILED.exception()));
         }

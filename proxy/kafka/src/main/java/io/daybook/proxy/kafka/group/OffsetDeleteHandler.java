@@ -34,6 +34,7 @@ final class OffsetDeleteHandler {
                 .flatMap(topic -> topic.partitions().stream()
                         .map(partition -> new TopicPartition(topic.name(), partition.partitionIndex())));
         return request.ifPermitted(
+                Action.DELETE_GROUP,
                 data.groupId(),
                 () -> NamedTopics.lookUp(catalog, request.caller(), Action.READ, names)
                         .thenCompose(topics -> elections.hideSuperseded(topics, data.groupId(), partitions))

@@ -48,7 +48,7 @@ final class OffsetFetchHandler {
 
     private CompletableFuture<OffsetFetchResponseGroup> fetch(
             CoordinatorRequest request, OffsetFetchRequestGroup group) {
-        if (!GroupAccess.mayUse(request.caller(), group.groupId())) {
+        if (!request.caller().tryAuthorize(Action.DESCRIBE_GROUP, group.groupId())) {
             return fail(request, group, Errors.GROUP_AUTHORIZATION_FAILED);
         }
         return OffsetFetchRequest.requestAllOffsets(group) ? fetchAll(request, group) : fetchNamed(request, group);

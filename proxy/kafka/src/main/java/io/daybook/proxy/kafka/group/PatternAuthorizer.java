@@ -71,6 +71,6 @@ final class PatternAuthorizer implements Authorizer {
     }
 
     private static UnsupportedOperationException noAcls() {
-        return new UnsupportedOperationException("Daybook has access rules instead of Kafka's ACLs");
+        return new UnsupportedOperationException("the coordinator does not manage ACLs");
     }
 }

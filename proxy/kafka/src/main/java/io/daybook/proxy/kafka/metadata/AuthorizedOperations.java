@@ -15,20 +15,21 @@ final class AuthorizedOperations {
     private static final List<Mapping> ON_TOPIC = List.of(
             new Mapping(AclOperation.READ, Action.READ),
             new Mapping(AclOperation.WRITE, Action.APPEND),
-            new Mapping(AclOperation.CREATE, Action.CREATE),
+            new Mapping(AclOperation.CREATE, Action.CREATE_NAMED_TOPIC),
             new Mapping(AclOperation.DELETE, Action.DELETE),
-            // Kafka requires ALTER to add partitions.
-            new Mapping(AclOperation.ALTER, Action.CREATE),
+            new Mapping(AclOperation.ALTER, Action.ADD_PARTITIONS),
             new Mapping(AclOperation.DESCRIBE, Action.DESCRIBE),
-            new Mapping(AclOperation.DESCRIBE_CONFIGS, Action.DESCRIBE),
+            new Mapping(AclOperation.DESCRIBE_CONFIGS, Action.DESCRIBE_TOPIC_CONFIGS),
             new Mapping(AclOperation.ALTER_CONFIGS, Action.CONFIGURE));
 
     private static final List<Mapping> ON_CLUSTER = List.of(
-            // On the cluster, CREATE means that the caller may create a topic of any name.
-            new Mapping(AclOperation.CREATE, Action.SET_DEFAULTS),
-            new Mapping(AclOperation.DESCRIBE, Action.LIST_PROXIES),
-            new Mapping(AclOperation.DESCRIBE_CONFIGS, Action.LIST_PROXIES),
-            new Mapping(AclOperation.IDEMPOTENT_WRITE, Action.LIST_PROXIES));
+            new Mapping(AclOperation.CREATE, Action.CREATE_ANY_TOPIC),
+            new Mapping(AclOperation.DESCRIBE, Action.DESCRIBE_CLUSTER),
+            new Mapping(AclOperation.DESCRIBE_CONFIGS, Action.DESCRIBE_CLUSTER_CONFIGS),
+            new Mapping(AclOperation.IDEMPOTENT_WRITE, Action.GET_PRODUCER_ID));
+
+    /** Consoles offer to edit ACLs if the caller has this operation, which a port without authentication refuses. */
+    private static final List<Mapping> ON_SECURITY = List.of(new Mapping(AclOperation.ALTER, Action.ALTER_SECURITY));
 
     private AuthorizedOperations() {}
 
@@ -37,7 +38,10 @@ final class AuthorizedOperations {
     }
 
     static int onCluster(Caller caller) {
-        return bits(caller, "", ON_CLUSTER);
+        if (!caller.permits(Action.DESCRIBE_CLUSTER, "")) {
+            return 0;
+        }
+        return bits(caller, "", ON_CLUSTER) | (caller.isAuthenticated() ? bits(caller, "", ON_SECURITY) : 0);
     }
 
     private static int bits(Caller caller, String name, List<Mapping> mappings) {

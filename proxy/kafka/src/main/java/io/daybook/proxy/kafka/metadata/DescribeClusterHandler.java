@@ -34,7 +34,7 @@ final class DescribeClusterHandler implements ApiHandler {
                             asked.includeClusterAuthorizedOperations()
                                     ? AuthorizedOperations.onCluster(request.caller())
                                     : AuthorizedOperations.NOT_REQUESTED);
-            for (Node node : brokers.all()) {
+            for (Node node : brokers.all(request.listener())) {
                 response.brokers()
                         .add(new DescribeClusterBroker()
                                 .setBrokerId(node.id())

@@ -59,6 +59,9 @@ final class DescribeLogDirsHandler implements ApiHandler {
     /** Shorter than the timeout of clients. A retry reuses the measurements that were made. */
     private static final Duration TIMEOUT = Duration.ofSeconds(20);
 
+    /** Requests share their measurements, and each reports only the topics that its caller may measure. */
+    private static final Caller MEASURER = Caller.unrestricted("kafka-log-dirs");
+
     private record Measurement(long startNanos, CompletableFuture<Long> bytes) {}
 
     private record LedPartition(String topic, Topic.Partition partition) {}
@@ -134,7 +137,7 @@ final class DescribeLogDirsHandler implements ApiHandler {
         }
 
         private boolean isVisible(String name) {
-            return Topics.isValidName(name) && caller.permits(Action.DESCRIBE, name);
+            return Topics.isValidName(name) && caller.permits(Action.MEASURE_TOPIC, name);
         }
 
         private <T> CompletableFuture<Void> forEach(List<T> items, Function<T, CompletableFuture<Void>> step) {
@@ -179,7 +182,7 @@ final class DescribeLogDirsHandler implements ApiHandler {
                     || (last.bytes().isDone() && now - last.startNanos() >= ageNanosMax)) {
                 last = new Measurement(
                         now,
-                        streams.describe(caller, stream)
+                        streams.describe(MEASURER, stream)
                                 .thenApply(info -> info.segments().stream()
                                         .mapToLong(StreamInfo.Segment::bytes)
                                         .sum()));

@@ -12,6 +12,7 @@ import io.daybook.proxy.kafka.api.Brokers;
 import io.daybook.proxy.kafka.api.TopicCatalog;
 import io.daybook.proxy.owned.ProxyComponents;
 import io.daybook.proxy.owned.StreamTransfers;
+import io.daybook.proxy.service.Action;
 import io.daybook.proxy.service.StreamService;
 import io.daybook.proxy.wire.Redirects;
 import java.util.function.Supplier;
@@ -96,7 +97,9 @@ public final class MetadataApis implements AutoCloseable {
                 ApiKeys.DESCRIBE_LOG_DIRS,
                 1,
                 5,
-                withBrokers(new DescribeLogDirsHandler(catalog, brokers, service.streams(), loop)));
+                ApiHandler.requiring(
+                        Action.DESCRIBE_CLUSTER,
+                        withBrokers(new DescribeLogDirsHandler(catalog, brokers, service.streams(), loop))));
     }
 
     /** Delays requests until the brokers are known. A proxy that has just started would name only itself. */

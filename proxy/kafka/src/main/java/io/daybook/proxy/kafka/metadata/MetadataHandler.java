@@ -5,6 +5,7 @@ import io.daybook.base.exec.Futures;
 import io.daybook.base.exec.Loop;
 import io.daybook.proxy.kafka.api.ApiHandler;
 import io.daybook.proxy.kafka.api.KafkaRequest;
+import io.daybook.proxy.kafka.api.Listener;
 import io.daybook.proxy.kafka.api.Topic;
 import io.daybook.proxy.service.Action;
 import io.daybook.proxy.service.Caller;
@@ -60,7 +61,7 @@ final class MetadataHandler implements ApiHandler {
     @Override
     public CompletableFuture<MetadataResponse> handle(KafkaRequest request) {
         MetadataRequest message = request.message(MetadataRequest.class);
-        Lookup lookup = new Lookup(request.caller(), message);
+        Lookup lookup = new Lookup(request.caller(), request.listener(), message);
         return (message.isAllTopics() ? lookup.all() : lookup.requested())
                 .thenApply(topics -> new MetadataResponse(response(request, topics), request.version()));
     }
@@ -72,7 +73,7 @@ final class MetadataHandler implements ApiHandler {
         if (request.message(MetadataRequest.class).data().includeClusterAuthorizedOperations()) {
             response.setClusterAuthorizedOperations(AuthorizedOperations.onCluster(request.caller()));
         }
-        for (Node node : brokers.all()) {
+        for (Node node : brokers.all(request.listener())) {
             response.brokers()
                     .add(new MetadataResponseBroker()
                             .setNodeId(node.id())
@@ -88,12 +89,14 @@ final class MetadataHandler implements ApiHandler {
         return topic.partitions().stream().anyMatch(partition -> brokers.isDraining(partition.owner()));
     }
 
-    private MetadataResponsePartition describe(Topic.Partition partition, int replicationFactor) {
+    private MetadataResponsePartition describe(Topic.Partition partition, int replicationFactor, Listener listener) {
         MetadataResponsePartition described = new MetadataResponsePartition()
                 .setPartitionIndex(partition.index())
                 .setLeaderEpoch(NO_LEADER_EPOCH);
         return brokers.leaderOf(partition)
-                .map(leader -> brokers.replicas(partition.stream().name(), leader, replicationFactor))
+                .filter(leader -> brokers.on(listener, leader).isPresent())
+                .map(leader -> brokers.withListener(
+                        listener, brokers.replicas(partition.stream().name(), leader, replicationFactor)))
                 .map(replicas -> described
                         .setLeaderId(replicas.get(0))
                         .setReplicaNodes(replicas)
@@ -104,12 +107,14 @@ final class MetadataHandler implements ApiHandler {
     /** Looks up the topics of one request. */
     private final class Lookup {
         private final Caller caller;
+        private final Listener listener;
         private final MetadataRequest message;
 
         /** Whether a read has timed out. The remaining topics then come from memory, so that timeouts do not add up. */
         private volatile boolean storeUnavailable;
 
-        Lookup(Caller caller, MetadataRequest message) {
+        Lookup(Caller caller, Listener listener, MetadataRequest message) {
+            this.listener = listener;
             this.caller = caller;
             this.message = message;
         }
@@ -202,7 +207,7 @@ final class MetadataHandler implements ApiHandler {
                     .setTopicId(topic.id())
                     .setPartitions(topic.partitions().stream()
                             .map(partition -> MetadataHandler.this.describe(
-                                    partition, topic.settings().replicationFactor()))
+                                    partition, topic.settings().replicationFactor(), listener))
                             .toList())
                     .setTopicAuthorizedOperations(
                             message.data().includeTopicAuthorizedOperations()

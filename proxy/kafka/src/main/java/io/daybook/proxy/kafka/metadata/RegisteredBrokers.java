@@ -3,6 +3,7 @@ package io.daybook.proxy.kafka.metadata;
 import io.daybook.base.seam.HostPort;
 import io.daybook.namespace.ProcessRegistry.Registration;
 import io.daybook.proxy.kafka.api.Brokers;
+import io.daybook.proxy.kafka.api.Listener;
 import io.daybook.proxy.kafka.api.Topic;
 import io.daybook.proxy.owned.ProxyRanking;
 import io.daybook.proxy.server.KafkaNodeIds;
@@ -66,8 +67,11 @@ final class RegisteredBrokers implements Brokers {
     private final BooleanSupplier selfDraining;
     private final CompletableFuture<Void> loaded = new CompletableFuture<>();
     private final Set<String> reportedWithoutPort = ConcurrentHashMap.newKeySet();
+    private final Set<Integer> reportedWithoutListener = ConcurrentHashMap.newKeySet();
     // All proxies by URL. The map is replaced, and never changed.
     private volatile Map<String, Proxy> proxies;
+    // The brokers that have an external listener, with its address, by id. The map is replaced, and never changed.
+    private volatile Map<Integer, Node> externals = Map.of();
 
     RegisteredBrokers(
             String namespaceId,
@@ -107,9 +111,62 @@ final class RegisteredBrokers implements Brokers {
                                 each.instanceId())));
         // This proxy has no registration for a short time after an eviction or the expiry of its session.
         next.put(selfUrl, selfProxy);
+        externals = externalsOf(registrations);
         proxies = next;
         reportedWithoutPort.retainAll(next.keySet());
+        reportedWithoutListener.retainAll(all().stream().map(Node::id).toList());
         loaded.complete(null);
+    }
+
+    private Map<Integer, Node> externalsOf(List<Registration> registrations) {
+        Map<Integer, Node> found = new HashMap<>();
+        // This proxy keeps its address while it has no registration.
+        Node own = externals.get(self.id());
+        if (own != null) {
+            found.put(self.id(), own);
+        }
+        registrations.stream()
+                .filter(each -> !each.kafkaAddress().isEmpty() || each.address().equals(selfUrl))
+                .sorted(Comparator.comparingLong(Registration::createdMillis))
+                .forEach(each -> {
+                    Node internal = each.address().equals(selfUrl)
+                            ? self
+                            : node(HostPort.parse(each.kafkaAddress()), each.zone());
+                    if (each.kafkaExternalAddress().isEmpty()) {
+                        found.remove(internal.id());
+                    } else {
+                        HostPort address = HostPort.parse(each.kafkaExternalAddress());
+                        found.put(
+                                internal.id(),
+                                new Node(internal.id(), address.host(), address.port(), internal.rack()));
+                    }
+                });
+        return found;
+    }
+
+    @Override
+    public Optional<Node> on(Listener listener, Node broker) {
+        if (listener == Listener.INTERNAL) {
+            return Optional.of(broker);
+        }
+        Node external = externals.get(broker.id());
+        if (external == null && reportedWithoutListener.add(broker.id())) {
+            LOG.warn(
+                    "external Kafka clients cannot use the partitions and groups of the proxy at {}:{}, because it has no external listener; set proxy.kafka.external.port on all proxies",
+                    broker.host(),
+                    broker.port());
+        }
+        return Optional.ofNullable(external);
+    }
+
+    /** Omits the replicas that lack a listener, because clients look each one up. The first is the leader, and stays. */
+    List<Integer> withListener(Listener listener, List<Integer> replicas) {
+        Map<Integer, Node> current = externals;
+        return listener == Listener.INTERNAL
+                ? replicas
+                : replicas.stream()
+                        .filter(id -> id.equals(replicas.getFirst()) || current.containsKey(id))
+                        .toList();
     }
 
     /** Returns a future that completes with the first {@link #update}. Until then, only this proxy is known. */

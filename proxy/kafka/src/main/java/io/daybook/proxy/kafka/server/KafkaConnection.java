@@ -3,6 +3,7 @@ package io.daybook.proxy.kafka.server;
 import io.daybook.base.exec.Loop;
 import io.daybook.proxy.kafka.api.ConnectionState;
 import io.daybook.proxy.kafka.api.KafkaRequest;
+import io.daybook.proxy.kafka.api.Listener;
 import io.daybook.proxy.kafka.server.Disconnect.Reason;
 import io.daybook.proxy.kafka.server.ProduceSplitter.Part;
 import io.daybook.proxy.kafka.server.RequestFrames.Frame;
@@ -82,7 +83,6 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
     private static final long BACKLOG_BYTES_MAX = 128 << 20;
 
     private static final Duration FINISH_TIMEOUT = Duration.ofSeconds(10);
-    private static final ListenerName LISTENER = new ListenerName("kafka");
 
     private enum Phase {
         OPEN,
@@ -100,6 +100,7 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
 
     private final Channel channel;
     private final InetSocketAddress client;
+    private final ListenerName listener;
     private final ConnectionResources resources;
     private final KafkaPortMetrics metrics;
     private final RequestFrames frames;
@@ -142,24 +143,20 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
     KafkaConnection(
             Channel channel,
             InetSocketAddress client,
+            Listener listener,
             Loop loop,
             ConnectionResources resources,
             KafkaPortMetrics metrics) {
         this.channel = channel;
         this.client = client;
+        this.listener = listener.listenerName();
         this.resources = resources;
         this.metrics = metrics;
         this.frames = new RequestFrames(
                 resources.memory().requests(), resources.apis(), loop, this::scheduleAdvance, this::abortLater);
         this.sender = new ResponseSender(channel, resources.memory().responses(), this::abortLater);
         this.merged = new MergedProduceResponse(resources.memory().responses());
-        this.access = new ConnectionAccess(
-                resources.authenticator(),
-                resources.acceptsTokens(),
-                clientIp(),
-                channel.eventLoop(),
-                this::finish,
-                this::abort);
+        this.access = new ConnectionAccess(resources, clientIp(), channel.eventLoop(), this::finish, this::abort);
         this.state = new ConnectionState(channel.eventLoop());
         this.source = resources
                 .unacknowledged()
@@ -427,7 +424,7 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
                 client.getAddress(),
                 Optional.of(client.getPort()),
                 access.principal(),
-                LISTENER,
+                listener,
                 resources.protocol(),
                 software,
                 false);
@@ -459,7 +456,7 @@ final class KafkaConnection extends ChannelInboundHandlerAdapter {
                 if (request.bareToken()) {
                     // This exchange has no error response, so a client learns of a rejection from the disconnect.
                     if (response instanceof SaslAuthenticateResponse verified && verified.error() == Errors.NONE) {
-                        sender.writeEmptyFrame();
+                        sender.writeBare(verified.saslAuthBytes());
                     }
                 } else if (response != null && !isMuted()) {
                     sender.write(request.header(), response);

@@ -1,6 +1,7 @@
 package io.daybook.proxy.kafka.server;
 
 import io.daybook.base.exec.Loop;
+import io.daybook.base.exec.ThreadLoop;
 import io.daybook.base.metrics.MetricsByLoop;
 import io.daybook.base.seam.HostPort;
 import io.daybook.base.seam.TransportException;
@@ -10,8 +11,12 @@ import io.daybook.ledger.transport.NettyLoops;
 import io.daybook.ledger.transport.UnauthenticatedLimit;
 import io.daybook.proxy.kafka.admin.GroupAdminClient;
 import io.daybook.proxy.kafka.api.ApiRegistry;
+import io.daybook.proxy.kafka.api.Listener;
+import io.daybook.proxy.kafka.security.Passwords;
+import io.daybook.proxy.kafka.security.SecurityApis;
 import io.daybook.proxy.owned.ProxyComponents;
 import io.daybook.proxy.server.KafkaPort;
+import io.daybook.proxy.server.KafkaPortConfig;
 import io.daybook.proxy.server.ProxyConfig;
 import io.daybook.proxy.service.KafkaAdministration;
 import io.daybook.proxy.service.StreamService;
@@ -51,8 +56,10 @@ public final class KafkaServer implements KafkaPort {
     private final Shared shared;
     private final NettyLoops loops;
     private final ChannelGroup connections = new DefaultChannelGroup(ImmediateEventExecutor.INSTANCE, true);
-    private final Channel listener;
+    private final ChannelGroup listeners = new DefaultChannelGroup(ImmediateEventExecutor.INSTANCE);
+    private final ThreadLoop hashing;
     private final HostPort address;
+    private final @Nullable HostPort externalAddress;
     private volatile @Nullable Serving serving;
 
     /** Opens a {@link KafkaServer} for a proxy. */
@@ -67,7 +74,17 @@ public final class KafkaServer implements KafkaPort {
         this.config = config;
         this.shared = shared;
         this.loops = NettyLoops.start("db-kafka", Runtime.getRuntime().availableProcessors(), SystemClock.INSTANCE);
-        HostPort bind = new HostPort(config.bind().host(), config.kafka().port());
+        KafkaPortConfig.Listener external = config.kafka().external();
+        this.address =
+                bind(Listener.INTERNAL, config.kafka().port(), config.kafka().advertised());
+        this.externalAddress =
+                external == null ? null : bind(Listener.EXTERNAL, external.port(), external.advertised());
+        this.hashing = ThreadLoop.start("db-passwords", SystemClock.INSTANCE);
+    }
+
+    /** Binds a listener, and returns its advertised address. */
+    private HostPort bind(Listener listener, int port, @Nullable HostPort advertised) {
+        HostPort bind = new HostPort(config.bind().host(), port);
         ChannelFuture bound = loops.newServerBootstrap()
                 .option(ChannelOption.SO_REUSEADDR, true)
                 .childOption(ChannelOption.TCP_NODELAY, true)
@@ -76,22 +93,25 @@ public final class KafkaServer implements KafkaPort {
                 .childHandler(new ChannelInitializer<>() {
                     @Override
                     protected void initChannel(Channel channel) {
-                        accept(channel);
+                        accept(channel, listener);
                     }
                 })
                 .bind(bind.host(), bind.port())
                 .awaitUninterruptibly();
         if (!bound.isSuccess()) {
+            listeners.close().awaitUninterruptibly();
             loops.close();
             throw new TransportException(
                     "cannot listen for Kafka clients at %s: %s; is the port in use?"
                             .formatted(bind, bound.cause().getMessage()),
                     bound.cause());
         }
-        this.listener = bound.channel();
-        this.address = Objects.requireNonNullElse(
-                config.kafka().advertised(),
-                new HostPort(config.advertised(), ((InetSocketAddress) listener.localAddress()).getPort()));
+        listeners.add(bound.channel());
+        return Objects.requireNonNullElse(
+                advertised,
+                new HostPort(
+                        config.advertised(),
+                        ((InetSocketAddress) bound.channel().localAddress()).getPort()));
     }
 
     @Override
@@ -100,10 +120,16 @@ public final class KafkaServer implements KafkaPort {
     }
 
     @Override
+    public @Nullable HostPort externalAddress() {
+        return externalAddress;
+    }
+
+    @Override
     public void serve(StreamService service, ProxyComponents components) {
         ApiRegistry registry = new ApiRegistry();
         KafkaApis apis =
                 new KafkaApis(registry, config, address, service, components, () -> connectToGroups(components));
+        SecurityApis.register(registry, shared.authenticator().store(), SystemClock.INSTANCE);
         UnacknowledgedProducers unacknowledged = new UnacknowledgedProducers(components.loop());
         components.owned().transfers().prepareMovesWith(unacknowledged);
         serving = new Serving(
@@ -111,6 +137,11 @@ public final class KafkaServer implements KafkaPort {
                 new ConnectionResources(
                         new AnnouncedApis(registry),
                         shared.authenticator(),
+                        new Passwords(
+                                shared.authenticator()::users,
+                                shared.authenticator()::seed,
+                                hashing,
+                                SystemClock.INSTANCE),
                         protocol(),
                         new UnauthenticatedLimit(),
                         shared.memory(),
@@ -137,17 +168,21 @@ public final class KafkaServer implements KafkaPort {
         return GroupAdminClient.ofProxy(
                 components.namespace().registry().registrations().join(),
                 files,
-                config.access().acceptsTokens() ? shared.authenticator().proxyToken() : null);
+                acceptsSasl() ? shared.authenticator().proxyToken() : null);
+    }
+
+    private boolean acceptsSasl() {
+        return config.access().acceptsTokens() || config.kafka().sasl();
     }
 
     private SecurityProtocol protocol() {
-        if (config.access().acceptsTokens()) {
+        if (acceptsSasl()) {
             return config.tls().on() ? SecurityProtocol.SASL_SSL : SecurityProtocol.SASL_PLAINTEXT;
         }
         return config.tls().on() ? SecurityProtocol.SSL : SecurityProtocol.PLAINTEXT;
     }
 
-    private void accept(Channel channel) {
+    private void accept(Channel channel, Listener listener) {
         Serving current = serving;
         if (current == null) {
             channel.close();
@@ -167,14 +202,14 @@ public final class KafkaServer implements KafkaPort {
         if (tls != null) {
             SslHandler handler =
                     tls.newServerHandler(channel.alloc(), config.tls().clients());
-            if (!resources.acceptsTokens()) {
+            if (!resources.acceptsSasl()) {
                 // Without SASL, a TLS alert is the only authentication error that Kafka's clients report. After a
                 // disconnect, they would retry until their timeout.
                 tls.requireIdentity(handler);
             }
             channel.pipeline().addLast(handler);
         }
-        channel.pipeline().addLast(new KafkaConnection(channel, client, loop, resources, metrics));
+        channel.pipeline().addLast(new KafkaConnection(channel, client, listener, loop, resources, metrics));
         connections.add(channel);
     }
 
@@ -192,13 +227,13 @@ public final class KafkaServer implements KafkaPort {
                 .join();
         // kafkajs sends records with acks=0 as long as it can connect.
         if (unacknowledged.refusesClients()) {
-            listener.close().awaitUninterruptibly();
+            listeners.close().awaitUninterruptibly();
         }
     }
 
     @Override
     public void close() {
-        listener.close().awaitUninterruptibly();
+        listeners.close().awaitUninterruptibly();
         connections.forEach(channel -> channel.pipeline().fireUserEventTriggered(KafkaConnection.SHUT_DOWN));
         Serving current = serving;
         try {
@@ -209,6 +244,7 @@ public final class KafkaServer implements KafkaPort {
             connections.newCloseFuture().awaitUninterruptibly(SHUTDOWN_TIMEOUT.toMillis());
         } finally {
             connections.close().awaitUninterruptibly(SHUTDOWN_TIMEOUT.toMillis());
+            hashing.close();
             loops.close();
         }
     }

@@ -66,10 +66,15 @@ final class ResponseSender {
                         channel.write(part, channel.newProgressivePromise().addListener(listener)));
     }
 
-    /** Queues the empty frame that accepts a bare SASL token. */
-    void writeEmptyFrame() {
+    /** Queues a SASL message without a response header. */
+    void writeBare(byte[] message) {
         unflushed = true;
-        channel.write(channel.alloc().ioBuffer(Integer.BYTES).writeInt(0), channel.voidPromise());
+        channel.write(
+                channel.alloc()
+                        .ioBuffer(Integer.BYTES + message.length)
+                        .writeInt(message.length)
+                        .writeBytes(message),
+                channel.voidPromise());
     }
 
     void flush() {

@@ -9,6 +9,8 @@ import io.daybook.ledger.transport.UnauthenticatedLimit;
 import io.daybook.proxy.access.Authenticator;
 import io.daybook.proxy.kafka.api.ApiRegistry;
 import io.daybook.proxy.kafka.api.KafkaRequest;
+import io.daybook.proxy.kafka.api.Listener;
+import io.daybook.proxy.kafka.security.Passwords;
 import io.daybook.proxy.memory.MemoryBudget;
 import io.daybook.proxy.memory.ProxyMemory;
 import io.netty.buffer.ByteBuf;
@@ -20,6 +22,7 @@ import java.nio.ByteBuffer;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
@@ -46,13 +49,21 @@ final class EmbeddedConnections implements Clock, AutoCloseable {
     private long nanos;
 
     EmbeddedConnections(Authenticator authenticator) {
+        this(authenticator, SecurityProtocol.SASL_PLAINTEXT, Map.of(ApiKeys.PRODUCE, 13, ApiKeys.METADATA, 9));
+    }
+
+    /**
+     * @param secured the protocol that a port with authentication reports; the channels are never encrypted
+     * @param maxVersions the APIs of the port
+     */
+    EmbeddedConnections(Authenticator authenticator, SecurityProtocol secured, Map<ApiKeys, Integer> maxVersions) {
         EmbeddedChannel mainLoop = new EmbeddedChannel();
         mainLoop.freezeTime();
         channels.add(mainLoop);
         unacknowledged = new UnacknowledgedProducers(new ChannelLoop(mainLoop, this));
         ApiRegistry registry = new ApiRegistry();
-        for (ApiKeys key : List.of(ApiKeys.PRODUCE, ApiKeys.METADATA)) {
-            registry.add(key, 0, key == ApiKeys.PRODUCE ? 13 : 9, request -> {
+        for (ApiKeys key : maxVersions.keySet()) {
+            registry.add(key, 0, maxVersions.get(key), request -> {
                 Call call = new Call(request, new CompletableFuture<>());
                 calls.add(call);
                 return call.response();
@@ -61,7 +72,8 @@ final class EmbeddedConnections implements Clock, AutoCloseable {
         resources = new ConnectionResources(
                 new AnnouncedApis(registry),
                 authenticator,
-                authenticator.isEnabled() ? SecurityProtocol.SASL_PLAINTEXT : SecurityProtocol.PLAINTEXT,
+                new Passwords(authenticator::users, authenticator::seed, Runnable::run, this),
+                authenticator.isEnabled() ? secured : SecurityProtocol.PLAINTEXT,
                 new UnauthenticatedLimit(this),
                 new ProxyMemory(responses, requests, new MemoryBudget("readers", 0, this), DataSize.bytes(0)),
                 unacknowledged,
@@ -74,7 +86,12 @@ final class EmbeddedConnections implements Clock, AutoCloseable {
         InetSocketAddress client = new InetSocketAddress(InetAddress.getLoopbackAddress(), channels.size());
         channel.pipeline()
                 .addLast(new KafkaConnection(
-                        channel, client, new ChannelLoop(channel, this), resources, new KafkaPortMetrics(metrics)))
+                        channel,
+                        client,
+                        Listener.INTERNAL,
+                        new ChannelLoop(channel, this),
+                        resources,
+                        new KafkaPortMetrics(metrics)))
                 .fireChannelActive();
         channels.add(channel);
         return channel;

@@ -579,7 +579,7 @@ final class KafkaConnectionTest {
             List<byte[]> refused = List.of(
                     ints(KafkaConnection.UNAUTHENTICATED_BYTES_MAX + 1),
                     metadata(1),
-                    RawRequests.handshake("SCRAM-SHA-256"),
+                    RawRequests.handshake("GSSAPI"),
                     RawRequests.authenticate("\0user\0token"));
             for (byte[] input : refused) {
                 EmbeddedChannel client = secured.connect();

@@ -11,7 +11,16 @@ import io.daybook.proxy.server.ServerTls;
 import io.daybook.proxy.token.Token;
 import io.daybook.proxy.token.TokenKey;
 import io.netty.handler.ssl.ClientAuth;
+import io.netty.handler.ssl.JdkSslContext;
+import io.netty.handler.ssl.SslContext;
+import io.netty.handler.ssl.SslContextBuilder;
+import io.netty.handler.ssl.SslProvider;
 import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
@@ -22,6 +31,8 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.UUID;
+import org.apache.kafka.clients.admin.Admin;
+import org.apache.kafka.common.acl.AclBindingFilter;
 
 /** A proxy with TLS that accepts tokens and client certificates, and the settings of stock clients for it. */
 final class SecuredPort implements AutoCloseable {
@@ -33,6 +44,8 @@ final class SecuredPort implements AutoCloseable {
     final TestAuthority authority;
     final ProxyProcess proxy;
 
+    private final HttpClient http;
+
     /** Starts the proxy and stores rules, which take effect in their order shortly afterwards. */
     SecuredPort(Path directory, Rule... rules) throws IOException {
         Path key = Files.createFile(
@@ -43,6 +56,13 @@ final class SecuredPort implements AutoCloseable {
         proxy = proxies.start(KafkaProxies.CONFIG
                 .withAccess(new AccessConfig(List.of(key), "daybook", Duration.ofDays(1)))
                 .withTls(new ServerTls(authority.peer("proxy/p1"), ClientAuth.OPTIONAL)));
+        SslContext trust = SslContextBuilder.forClient()
+                .sslProvider(SslProvider.JDK)
+                .trustManager(authority.file().toFile())
+                .build();
+        http = HttpClient.newBuilder()
+                .sslContext(((JdkSslContext) trust).context())
+                .build();
         for (Rule rule : rules) {
             Awaiting.real(proxy.access().allow(rule));
         }
@@ -79,8 +99,57 @@ final class SecuredPort implements AutoCloseable {
         return settings;
     }
 
+    /** Returns the settings of a user who logs in with PLAIN or a SCRAM mechanism. */
+    Map<String, Object> login(String mechanism, String user, String password) {
+        String module = mechanism.equals("PLAIN") ? "plain.PlainLoginModule" : "scram.ScramLoginModule";
+        Map<String, Object> settings = new HashMap<>(tls("SASL_SSL"));
+        settings.put("sasl.mechanism", mechanism);
+        settings.put(
+                "sasl.jaas.config",
+                "org.apache.kafka.common.security.%s required username='%s' password='%s';"
+                        .formatted(module, user, password));
+        return settings;
+    }
+
+    /** Returns a client that may do everything, once the proxy applies its rules. */
+    Admin administrator() {
+        Awaiting.real(proxy.access().allow(rule("root", "", Permission.values())));
+        Awaiting.real(proxy.access().setSecurity("root", true));
+        Admin admin = Admin.create(plain(token("root", HOUR)));
+        Awaiting.until(
+                "the administrator's rules are in effect",
+                () -> admin.describeAcls(AclBindingFilter.ANY)
+                        .values()
+                        .toCompletionStage()
+                        .handle((acls, denied) -> denied == null)
+                        .toCompletableFuture()
+                        .get());
+        return admin;
+    }
+
+    /** Waits until the proxy applies all changes that have been stored. */
+    void awaitChanges() {
+        String marker = UUID.randomUUID().toString();
+        Awaiting.real(proxy.access().allow(rule(marker, "", Permission.DESCRIBE)));
+        String token = token(marker, HOUR);
+        Awaiting.until("the changes are in effect", () -> http(token, "GET", "") == 200);
+    }
+
+    /** Sends a request for a path below {@code /v1/streams}, and returns its status. */
+    int http(String token, String method, String path) throws IOException, InterruptedException {
+        boolean appends = method.equals("POST") && path.contains("/records");
+        HttpRequest.Builder request = HttpRequest.newBuilder(URI.create(proxy.url() + "/v1/streams" + path))
+                .header("Authorization", "Bearer " + token)
+                .method(method, appends ? BodyPublishers.ofString("record") : BodyPublishers.noBody());
+        if (appends) {
+            request.header("Content-Type", "text/plain");
+        }
+        return http.send(request.build(), BodyHandlers.discarding()).statusCode();
+    }
+
     @Override
     public void close() {
+        http.shutdownNow();
         proxies.close();
     }
 }
