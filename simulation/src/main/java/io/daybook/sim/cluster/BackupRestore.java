@@ -185,11 +185,15 @@ final class BackupRestore {
         throw Invariant.PROGRESS.violation("streams stay held");
     }
 
-    /** Bookies delete ledgers in any order, so a deletion that the loss has interrupted can look like a gap. */
+    /**
+     * Bookies delete ledgers in any order, so a deletion that the loss has interrupted can look like a gap. A stream
+     * that was deleted after the backup has also lost its objects in the archive, and so its end.
+     */
     private boolean mayBeTruncation(LedgerOutcome loss) {
         Matcher range = LOST_RANGE.matcher(loss.reason());
-        long lastOffset = range.find() ? Long.parseLong(range.group(1)) : 0;
-        return loss.reason().startsWith("no bookie")
+        boolean endUnknown = loss.reason().endsWith("lacks the stream's info");
+        long lastOffset = endUnknown ? Long.MAX_VALUE : range.find() ? Long.parseLong(range.group(1)) : 0;
+        return (endUnknown || loss.reason().startsWith("no bookie"))
                 && catalog.streams().values().stream().noneMatch(stream -> {
                     StreamRecord stored = cluster.stored(stream);
                     return stored != null
