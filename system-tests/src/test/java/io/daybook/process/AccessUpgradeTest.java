@@ -16,11 +16,15 @@ import java.time.Duration;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.ExecutionException;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.common.acl.AccessControlEntry;
 import org.apache.kafka.common.acl.AclBinding;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.acl.AclPermissionType;
+import org.apache.kafka.common.errors.AuthenticationException;
+import org.apache.kafka.common.errors.PolicyViolationException;
 import org.apache.kafka.common.resource.PatternType;
 import org.apache.kafka.common.resource.ResourcePattern;
 import org.apache.kafka.common.resource.ResourceType;
@@ -60,7 +64,8 @@ final class AccessUpgradeTest {
 
                 try (var current = new KafkaProxyProcess(
                         directory.resolve("current.log"), bookies.uri().toString(), keys)) {
-                    denyAlice(current);
+                    assertThat(deny(current, "*")).contains("earlier release", earlier.httpAddress());
+                    assertThat(deny(current, "alice")).isEmpty();
                     Awaiting.until(
                             "both proxies deny", () -> read(earlier, "alice") != 200 && read(current, "alice") == 403);
                     assertThat(List.of(read(earlier, "bob"), read(current, "bob")))
@@ -76,6 +81,14 @@ final class AccessUpgradeTest {
                 Awaiting.until("the rule applies", () -> read(earlier, "carol") == 200);
                 assertThat(read(earlier, "alice")).isEqualTo(401);
                 assertThat(daybook("access", "list", metadata)).contains("deny Read");
+
+                try (DaybookProcess another = DaybookProcess.startRelease(
+                        jars,
+                        directory.resolve("another.log"),
+                        List.of("proxy", "start", "--port=0", "--set", keys, metadata))) {
+                    assertThat(another.exitCode()).isNotZero();
+                    assertThat(another.errors()).contains("a secret must have at least 32 bytes");
+                }
 
                 checkRestoreAfterTheEarlierJanitor(jars);
 
@@ -101,21 +114,30 @@ final class AccessUpgradeTest {
         }
     }
 
-    private static void denyAlice(KafkaProxyProcess proxy) throws Exception {
+    /** Creates a denial. Returns why it was refused, or the empty string. */
+    private static String deny(KafkaProxyProcess proxy, String principal) {
         try (Admin admin = Admin.create(
                 SecuredProxies.login(proxy.kafkaAddress(), "SCRAM-SHA-256", "admin", SecuredProxies.PASSWORD))) {
             AclBinding denial = new AclBinding(
                     new ResourcePattern(ResourceType.TOPIC, "secret", PatternType.LITERAL),
-                    new AccessControlEntry("User:alice", "*", AclOperation.READ, AclPermissionType.DENY));
-            // The earlier proxy refuses SCRAM, so the client succeeds when it has chosen the current one.
-            Awaiting.until(
-                    "the ACL is stored",
-                    () -> admin.createAcls(List.of(denial))
-                            .all()
-                            .toCompletionStage()
-                            .handle((stored, failure) -> failure == null)
-                            .toCompletableFuture()
-                            .get());
+                    new AccessControlEntry("User:" + principal, "*", AclOperation.READ, AclPermissionType.DENY));
+            // The earlier proxy refuses SCRAM, so the call is repeated until the client has chosen the current one.
+            return Awaitility.await("the current proxy responds")
+                    .atMost(Duration.ofMinutes(1))
+                    .ignoreExceptionsMatching(failure -> failure.getCause() instanceof AuthenticationException)
+                    .until(() -> create(admin, denial), Objects::nonNull);
+        }
+    }
+
+    private static String create(Admin admin, AclBinding acl) throws ExecutionException, InterruptedException {
+        try {
+            admin.createAcls(List.of(acl)).all().get();
+            return "";
+        } catch (ExecutionException failure) {
+            if (failure.getCause() instanceof PolicyViolationException refusal) {
+                return refusal.toString();
+            }
+            throw failure;
         }
     }
 

@@ -7,6 +7,7 @@ import io.daybook.namespace.access.StreamRules.Rule;
 import io.daybook.stream.ProducerSequence;
 import io.daybook.stream.StreamException;
 import io.daybook.stream.metadata.proto.AccessRecord;
+import io.daybook.stream.metadata.proto.AccessRecordOrBuilder;
 import io.daybook.stream.metadata.proto.AccessRule;
 import io.daybook.stream.metadata.proto.AclRecord;
 import io.daybook.stream.metadata.proto.ExtendedRules;
@@ -34,14 +35,18 @@ import java.util.zip.InflaterInputStream;
  *
  * <p>Earlier releases check no format. They apply the fields {@code rules} and {@code revocations}, and preserve the
  * others. While an ACL denies anything, the rules are therefore stored where those releases do not see them, so that
- * their proxies permit nothing. Their {@code access allow} can still add a visible rule. For that case, <em>barriers</em>
- * among the revocations make their proxies refuse the principals that a denial names.
+ * their proxies permit nothing. Their {@code access allow} can still add a visible rule. For that case, a placeholder
+ * for the proxies' key keeps their proxies from starting, and <em>barriers</em> among the revocations make the running
+ * ones refuse the principals that a denial names.
  */
 final class AccessFormat {
     private static final int FORMAT = 1;
 
     /** The time of a revocation that is a barrier. Earlier releases never drop it, and no credential is newer. */
     private static final long BARRIER_MILLIS = Long.MAX_VALUE - 1;
+
+    /** Too short to be accepted as a key. */
+    private static final ByteString KEY_PLACEHOLDER = ByteString.copyFromUtf8("hidden");
 
     private static final int EXTENDED_BYTES_MAX = 32 << 20;
 
@@ -81,7 +86,7 @@ final class AccessFormat {
         }
     }
 
-    /** Replaces all fields of {@code record} except the proxies' key. */
+    /** Replaces the content of {@code record}, except the proxies' key. */
     static void encode(StreamRules rules, AccessRecord.Builder record) {
         List<Acl> denials = rules.acls().denials();
         List<AccessRule> subtreeRules = encode(rules.rules(), Rule.Match.SUBTREE);
@@ -99,6 +104,7 @@ final class AccessFormat {
                         .setToken(revoked.token())
                         .setPrincipal(revoked.principal())
                         .setRevokedMs(revoked.millis())));
+        setProxyKey(record, proxyKey(record));
         if (record.hasUsers() || !rules.users().isEmpty()) {
             record.setUsers(UserList.newBuilder()
                     .addAllUsers(rules.users().values().stream()
@@ -107,17 +113,49 @@ final class AccessFormat {
         }
     }
 
+    /** Returns the key of the proxies, which is empty until the first one has started. */
+    static ByteString proxyKey(AccessRecordOrBuilder record) {
+        return hidesKey(record) ? record.getHiddenProxyKey() : record.getProxyKey();
+    }
+
+    static void setProxyKey(AccessRecord.Builder record, ByteString key) {
+        if (hasBarriers(record)) {
+            record.setProxyKey(KEY_PLACEHOLDER).setHiddenProxyKey(key);
+        } else {
+            record.setProxyKey(key).clearHiddenProxyKey();
+        }
+    }
+
+    private static boolean hidesKey(AccessRecordOrBuilder record) {
+        return record.getProxyKey().equals(KEY_PLACEHOLDER);
+    }
+
+    /**
+     * Returns whether barriers make earlier proxies refuse every client to which a denial applies. Those proxies can
+     * derive another principal from the subject of a certificate.
+     */
+    static boolean barriersCover(Acl denial) {
+        String principal = denial.principal();
+        return !principal.equals(StreamRules.ANYBODY)
+                && !principal.startsWith("subject/")
+                && !Acl.isDistinguishedName(principal);
+    }
+
     /** Returns the digest of the denials that the barriers of a record stand for, or the empty string if it has none. */
     static String digestOfDenials(AccessRecord record) {
         return barriersOf(record).map(Revocation::getToken).collect(Collectors.joining());
     }
 
-    /** Returns whether an earlier release has added a rule that its proxies would apply in spite of a denial. */
-    static boolean exposesRules(AccessRecord record) {
-        return record.getRulesCount() > 0 && !digestOfDenials(record).isEmpty();
+    /** Returns whether an earlier release has left a rule or the key visible in spite of a denial. */
+    static boolean needsHiding(AccessRecord record) {
+        return hasBarriers(record) && (record.getRulesCount() > 0 || !hidesKey(record));
     }
 
-    private static Stream<Revocation> barriersOf(AccessRecord record) {
+    private static boolean hasBarriers(AccessRecordOrBuilder record) {
+        return barriersOf(record).findAny().isPresent();
+    }
+
+    private static Stream<Revocation> barriersOf(AccessRecordOrBuilder record) {
         return record.getRevocationsList().stream().filter(each -> each.getRevokedMs() == BARRIER_MILLIS);
     }
 

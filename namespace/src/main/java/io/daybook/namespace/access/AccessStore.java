@@ -14,6 +14,7 @@ import io.daybook.base.time.Deadline;
 import io.daybook.ledger.metadata.SameClusterStore;
 import io.daybook.namespace.access.StreamRules.Revoked;
 import io.daybook.namespace.access.StreamRules.Rule;
+import io.daybook.namespace.metadata.NamespaceFeatures;
 import io.daybook.namespace.metadata.NamespaceLayout;
 import io.daybook.namespace.metadata.NodeContent;
 import io.daybook.stream.StreamException;
@@ -57,6 +58,7 @@ public final class AccessStore {
     private final MetaStore store;
     private final String path;
     private final String bindingPath;
+    private final NamespaceFeatures features;
     private final Loop loop;
 
     // Both are confined to the loop.
@@ -67,6 +69,7 @@ public final class AccessStore {
         this.store = store;
         this.path = layout.access();
         this.bindingPath = layout.cluster();
+        this.features = new NamespaceFeatures(store, layout, loop);
         this.loop = loop;
         this.lastUpdate = loop.completed(true);
     }
@@ -99,18 +102,47 @@ public final class AccessStore {
                         .filter(each -> each.millis() > revoked.millis() - REVOCATION_LIFETIME_MILLIS
                                 || rules.users().containsKey(each.principal()))
                         .toList(),
-                List.of(revoked))));
+                List.of(includingPassword(revoked, rules)))));
+    }
+
+    /** Extends a revocation to the principal's password, which a process with a faster clock may have stored. */
+    private static Revoked includingPassword(Revoked revoked, StreamRules rules) {
+        User user = revoked.token().isEmpty() ? rules.users().get(revoked.principal()) : null;
+        return user == null
+                ? revoked
+                : new Revoked("", revoked.principal(), Math.max(revoked.millis(), user.changedMillis()));
     }
 
     /**
-     * Adds ACLs, all or none. Fails with Invalid if there is no space for them.
+     * Adds ACLs, all or none. Fails with Invalid if there is no space for them, or if a running proxy of an earlier
+     * release could permit what they deny.
      *
      * @hidden
      */
     @Internal
     public Promise<Void> addAcls(Collection<Acl> added) {
-        return changeWithinLimit(
-                rules -> rules.withAcls(StreamRules.union(rules.acls().all(), added)));
+        return checkEarlierProxies(added)
+                .thenCompose(checked -> changeWithinLimit(
+                        rules -> rules.withAcls(StreamRules.union(rules.acls().all(), added))));
+    }
+
+    private Promise<Void> checkEarlierProxies(Collection<Acl> added) {
+        Acl uncovered = added.stream()
+                .filter(acl -> acl.deny() && !AccessFormat.barriersCover(acl))
+                .findFirst()
+                .orElse(null);
+        if (uncovered == null) {
+            return loop.completed(null);
+        }
+        return features.proxiesWithoutAcls()
+                .recover(MetaException.class, Outages.unavailable(Outcome.NOT_APPLIED, "cannot list the proxies"))
+                .thenAccept(earlier -> {
+                    if (!earlier.isEmpty()) {
+                        throw new StreamException.Invalid(
+                                "cannot deny access to User:%s while proxies of an earlier release run: %s; upgrade them first"
+                                        .formatted(uncovered.principal(), String.join(", ", earlier)));
+                    }
+                });
     }
 
     /**
@@ -142,8 +174,10 @@ public final class AccessStore {
         return changeWithinLimit(rules -> {
             SortedMap<String, User> users = new TreeMap<>(rules.users());
             long now = Math.max(1, loop.clock().millis());
-            changes.forEach((name, change) ->
-                    users.put(name, change.apply(users.getOrDefault(name, new User(name, now, List.of())))));
+            changes.forEach((name, change) -> {
+                User before = users.getOrDefault(name, new User(name, now, List.of()));
+                users.put(name, change.apply(before).succeeding(before, rules.revokedMillis(name)));
+            });
             return rules.withUsers(users.values());
         });
     }
@@ -164,11 +198,11 @@ public final class AccessStore {
      */
     public Promise<byte[]> proxyKey(byte[] newKey) {
         return update(accessRecord -> {
-                    if (accessRecord.getProxyKey().isEmpty()) {
-                        accessRecord.setProxyKey(ByteString.copyFrom(newKey));
+                    if (AccessFormat.proxyKey(accessRecord).isEmpty()) {
+                        AccessFormat.setProxyKey(accessRecord, ByteString.copyFrom(newKey));
                     }
                 })
-                .thenApply(accessRecord -> accessRecord.getProxyKey().toByteArray());
+                .thenApply(accessRecord -> AccessFormat.proxyKey(accessRecord).toByteArray());
     }
 
     /**
@@ -216,7 +250,7 @@ public final class AccessStore {
                             return loop.<Void>completed(null);
                         }
                         listener.accept(decode(record));
-                        return AccessFormat.exposesRules(record)
+                        return AccessFormat.needsHiding(record)
                                 ? change(rules -> rules).thenRun(() -> {})
                                 : loop.<Void>completed(null);
                     })

@@ -28,6 +28,10 @@ public record ScramKeys(
         }
     }
 
+    ScramKeys notBefore(long millis) {
+        return new ScramKeys(hash, salt, iterations, storedKey, serverKey, Math.max(changedMillis, millis));
+    }
+
     /** Omits the keys, with which a password could be guessed offline. */
     @Override
     public String toString() {

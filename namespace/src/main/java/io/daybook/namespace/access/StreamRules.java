@@ -184,6 +184,15 @@ public final class StreamRules {
         return identity.trusted() || revoked.stream().noneMatch(each -> each.matches(identity));
     }
 
+    /** Returns the time up to which the credentials of a principal are revoked, or 0. */
+    long revokedMillis(String principal) {
+        return revoked.stream()
+                .filter(each -> each.token().isEmpty() && each.principal().equals(principal))
+                .mapToLong(Revoked::millis)
+                .max()
+                .orElse(0);
+    }
+
     /** Returns whether a rule gives {@code identity} a permission on a stream. An ACL can still deny it. */
     public boolean permit(Identity identity, Permission permission, String stream) {
         return hasRule(identity, rule -> rule.grants(permission) && rule.covers(stream));

@@ -57,6 +57,22 @@ public record User(String name, long createdMillis, List<ScramKeys> keys) {
                         .toList());
     }
 
+    /** Returns when the newest keys were set, or 0 if there are none. */
+    long changedMillis() {
+        return keys.stream().mapToLong(ScramKeys::changedMillis).max().orElse(0);
+    }
+
+    /** Dates new keys after the keys of {@code before} and after a revocation, whose times come from other clocks. */
+    User succeeding(User before, long revokedMillis) {
+        long earliest = Math.max(before.changedMillis(), revokedMillis) + 1;
+        return new User(
+                name,
+                createdMillis,
+                keys.stream()
+                        .map(each -> before.keys.contains(each) ? each : each.notBefore(earliest))
+                        .toList());
+    }
+
     /** Returns this user without the keys for a hash function. */
     public User without(ScramKeys.Hash hash) {
         return new User(

@@ -194,6 +194,16 @@ public final class NamespaceFeatures {
                 .thenApply(done -> new Lacking(List.copyOf(servers), List.copyOf(clients)));
     }
 
+    /** Returns the sorted addresses of the running proxies that ignore ACLs. */
+    public Promise<List<String>> proxiesWithoutAcls() {
+        return readAll(layout.instances(), InstanceRecord.parser())
+                .thenApply(instances -> instances.values().stream()
+                        .filter(instance -> isProxy(instance.getAddress()) && !instance.getAppliesAcls())
+                        .map(InstanceRecord::getAddress)
+                        .sorted()
+                        .toList());
+    }
+
     /**
      * Returns whether the stream's owner, if any, supports a feature that the stream is about to use. An owner without
      * a session has unknown features, and blocks the feature only while it has an open segment. Otherwise it has no

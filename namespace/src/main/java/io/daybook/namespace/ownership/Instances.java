@@ -93,6 +93,7 @@ public final class Instances implements Ownership, ProcessRegistry {
                 .setAdmission(AdmissionState.ACCEPTING)
                 .setVersion(Release.BUILD)
                 .addAllFeatures(StreamFeature.supported())
+                .setAppliesAcls(true)
                 .build();
         SettlingTime reconnection = new SettlingTime(store::connectionId, RECONNECTION_TIME, loop.clock());
         this.own = new OwnRegistration(store, layout, instanceId, record, reconnection, loop);

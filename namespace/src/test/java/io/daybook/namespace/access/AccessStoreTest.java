@@ -1,5 +1,6 @@
 package io.daybook.namespace.access;
 
+import static java.util.Objects.requireNonNull;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -16,22 +17,28 @@ import io.daybook.sim.SimNode;
 import io.daybook.sim.SimWorld;
 import io.daybook.stream.metadata.proto.AccessRecord;
 import io.daybook.stream.metadata.proto.AccessRule;
+import io.daybook.stream.metadata.proto.InstanceRecord;
 import java.io.IOException;
 import java.math.BigInteger;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import java.util.function.Supplier;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class AccessStoreTest {
     private static final NamespaceLayout LAYOUT = NamespaceLayout.of("/daybook", "default");
 
     private final SimWorld world = new SimWorld(5);
     private final AccessStore store = store("a");
+    private final SimNode inspector = world.node("inspector");
+    private final Loop inspectorLoop = inspector.loop("main");
 
     private AccessStore store(String name) {
         SimNode node = world.node(name);
@@ -148,6 +155,80 @@ class AccessStoreTest {
         assertThat(second).isEqualTo(first).isEqualTo(new byte[] {1});
         world.await(store.allow(rule(Permission.READ)));
         assertThat(world.await(store.proxyKey(new byte[] {3}))).isEqualTo(first);
+    }
+
+    @ParameterizedTest
+    @ValueSource(booleans = {true, false})
+    void hidesTheKeyFromEarlierProxiesWhileAnAclDenies(boolean keyFirst) throws IOException {
+        byte[] key = new byte[32];
+        if (keyFirst) {
+            world.await(store.proxyKey(key));
+        }
+        world.await(store.addAcls(List.of(AclsTest.deny("alice", "secret", Acl.Operation.READ))));
+
+        assertThat(world.await(store("b").proxyKey(keyFirst ? new byte[] {1} : key)))
+                .isEqualTo(key);
+        assertThat(storedRecord().getProxyKey().toStringUtf8()).isEqualTo("hidden");
+
+        world.await(store.removeAcls(Acl::deny));
+        assertThat(storedRecord().getProxyKey().toByteArray()).isEqualTo(key);
+        assertThat(storedRecord().getHiddenProxyKey()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"*", "CN=alice,O=corp", "subject/alice"})
+    void refusesADenialThatARunningEarlierProxyCouldOverlook(String principal) {
+        List<Acl> denial = List.of(AclsTest.deny(principal, "secret", Acl.Operation.READ));
+        register(
+                "current",
+                InstanceRecord.newBuilder().setAddress("http://current").setAppliesAcls(true));
+        register("client", InstanceRecord.newBuilder().setAddress("billing"));
+        world.await(store.addAcls(denial));
+        world.await(store.removeAcls(Acl::deny));
+
+        register("earlier", InstanceRecord.newBuilder().setAddress("http://earlier"));
+
+        assertThatThrownBy(() -> world.await(store.addAcls(denial)))
+                .hasMessageContaining("earlier release run: http://earlier; upgrade");
+        assertThat(world.await(store.read()).acls().all()).isEmpty();
+    }
+
+    @Test
+    void ordersPasswordsAndRevocationsWhateverTheClocksShow() {
+        setPassword(ScramKeys.Hash.SHA_256, 9_000);
+        world.await(store.revoke(new Revoked("", "alice", 5_000)));
+        assertThat(acceptsPassword(ScramKeys.Hash.SHA_256)).isFalse();
+
+        world.await(store.revoke(new Revoked("", "alice", 20_000)));
+        setPassword(ScramKeys.Hash.SHA_512, 1_000);
+        assertThat(acceptsPassword(ScramKeys.Hash.SHA_512)).isTrue();
+        assertThat(acceptsPassword(ScramKeys.Hash.SHA_256)).isFalse();
+    }
+
+    private void setPassword(ScramKeys.Hash hash, long millis) {
+        ByteString bytes = ByteString.copyFromUtf8("bytes");
+        ScramKeys keys = new ScramKeys(hash, bytes, 4096, bytes, bytes, millis);
+        world.await(store.changeUsers(Map.of("alice", user -> user.with(keys))));
+    }
+
+    private boolean acceptsPassword(ScramKeys.Hash hash) {
+        StreamRules rules = world.await(store.read());
+        User user = requireNonNull(rules.users().get("alice"));
+        return rules.knows(user.identity(requireNonNull(user.keys(hash))));
+    }
+
+    private void register(String id, InstanceRecord.Builder record) {
+        SimNode node = world.node(id);
+        Loop loop = node.loop("main");
+        world.await(node.metaStore().ensure(LAYOUT.instance(id), loop));
+        world.await(
+                node.metaStore().cas(LAYOUT.instance(id), record.build().toByteArray(), MetaStore.ANY_VERSION, loop));
+    }
+
+    private AccessRecord storedRecord() throws IOException {
+        return AccessRecord.parseFrom(
+                requireNonNull(world.await(inspector.metaStore().get(LAYOUT.access(), inspectorLoop)))
+                        .data());
     }
 
     @Test
