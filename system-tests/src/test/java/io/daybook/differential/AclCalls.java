@@ -4,6 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Function;
 import java.util.stream.Stream;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.acl.AccessControlEntry;
 import org.apache.kafka.common.acl.AclBinding;
 import org.apache.kafka.common.acl.AclOperation;
@@ -13,7 +14,6 @@ import org.apache.kafka.common.config.ConfigResource;
 import org.apache.kafka.common.message.AlterConfigsRequestData;
 import org.apache.kafka.common.message.AlterPartitionReassignmentsRequestData;
 import org.apache.kafka.common.message.AlterUserScramCredentialsRequestData;
-import org.apache.kafka.common.message.AlterUserScramCredentialsResponseData;
 import org.apache.kafka.common.message.ConsumerGroupDescribeRequestData;
 import org.apache.kafka.common.message.ConsumerGroupHeartbeatRequestData;
 import org.apache.kafka.common.message.CreateAclsRequestData;
@@ -24,7 +24,6 @@ import org.apache.kafka.common.message.DeleteAclsRequestData;
 import org.apache.kafka.common.message.DeleteGroupsRequestData;
 import org.apache.kafka.common.message.DeleteRecordsRequestData;
 import org.apache.kafka.common.message.DeleteTopicsRequestData;
-import org.apache.kafka.common.message.DeleteTopicsResponseData;
 import org.apache.kafka.common.message.DescribeAclsRequestData;
 import org.apache.kafka.common.message.DescribeClientQuotasRequestData;
 import org.apache.kafka.common.message.DescribeClusterRequestData;
@@ -35,10 +34,8 @@ import org.apache.kafka.common.message.DescribeGroupsResponseData;
 import org.apache.kafka.common.message.DescribeLogDirsRequestData;
 import org.apache.kafka.common.message.DescribeLogDirsResponseData;
 import org.apache.kafka.common.message.DescribeUserScramCredentialsRequestData;
-import org.apache.kafka.common.message.DescribeUserScramCredentialsResponseData;
 import org.apache.kafka.common.message.FetchRequestData;
 import org.apache.kafka.common.message.FindCoordinatorRequestData;
-import org.apache.kafka.common.message.FindCoordinatorResponseData;
 import org.apache.kafka.common.message.HeartbeatRequestData;
 import org.apache.kafka.common.message.IncrementalAlterConfigsRequestData;
 import org.apache.kafka.common.message.InitProducerIdRequestData;
@@ -73,17 +70,25 @@ final class AclCalls {
     private static final byte SET = 0;
     private static final byte DELETE = 1;
     private static final byte ANY = 1;
+    private static final byte UNKNOWN_CODE = 99;
 
     /**
      * A request.
      *
-     * @param details returns the part of a permitted response that depends on further permissions
+     * @param details returns the other parts of a response that depend on permissions
+     * @param sameErrors false to compare only denials, because a listed difference applies if the call is permitted
      */
     record Call(
             Function<ComparedBroker, ApiMessage> request,
             int minVersion,
             int maxVersion,
-            Function<ApiMessage, Object> details) {}
+            Function<ApiMessage, Object> details,
+            boolean sameErrors) {
+
+        Call(Function<ComparedBroker, ApiMessage> request, int minVersion, int maxVersion) {
+            this(request, minVersion, maxVersion, response -> "", true);
+        }
+    }
 
     private final Draws draws;
     private final List<String> names;
@@ -118,13 +123,31 @@ final class AclCalls {
         return draws.of(names);
     }
 
+    /** Returns one or two names, so that a request can have both an allowed and a denied one. */
+    private List<String> several() {
+        return draws.some(names, 2);
+    }
+
+    private <T> List<T> several(Function<String, T> element) {
+        return several().stream().map(element).toList();
+    }
+
     private void add(ApiMessage request, int minVersion) {
-        calls.add(new Call(broker -> request, minVersion, NEWEST, response -> ""));
+        add(request, minVersion, NEWEST);
+    }
+
+    private void add(ApiMessage request, int minVersion, int maxVersion) {
+        calls.add(new Call(broker -> request, minVersion, maxVersion));
+    }
+
+    private void addComparingDenials(ApiMessage request, int minVersion) {
+        calls.add(new Call(broker -> request, minVersion, NEWEST, response -> "", false));
     }
 
     private <T> void add(
             ApiMessage request, int minVersion, int maxVersion, Class<T> type, Function<T, Object> details) {
-        calls.add(new Call(broker -> request, minVersion, maxVersion, response -> details.apply(type.cast(response))));
+        calls.add(new Call(
+                broker -> request, minVersion, maxVersion, response -> details.apply(type.cast(response)), true));
     }
 
     private List<String> known(Stream<String> listed) {
@@ -140,40 +163,41 @@ final class AclCalls {
     private void addRecordCalls() {
         var produce = new ProduceRequestData().setAcks((short) 1).setTimeoutMs(30_000);
         produce.topicData()
-                .add(new ProduceRequestData.TopicProduceData()
-                        .setName(any())
+                .addAll(several(name -> new ProduceRequestData.TopicProduceData()
+                        .setName(name)
                         .setPartitionData(List.of(new ProduceRequestData.PartitionProduceData()
                                 .setIndex(1)
                                 .setRecords(MemoryRecords.withRecords(
-                                        Compression.NONE, new SimpleRecord(draws.timestamp(), new byte[1]))))));
+                                        Compression.NONE, new SimpleRecord(draws.timestamp(), new byte[1])))))));
         add(produce, 3);
         add(new InitProducerIdRequestData().setTransactionalId(null), 0);
 
-        String fetched = any();
+        List<String> fetched = several();
         calls.add(new Call(
                 broker -> new FetchRequestData()
-                        .setTopics(List.of(new FetchRequestData.FetchTopic()
-                                .setTopic(fetched)
-                                .setTopicId(broker.topicId(fetched))
-                                .setPartitions(List.of(new FetchRequestData.FetchPartition()
-                                        .setPartition(1)
-                                        .setPartitionMaxBytes(1_000))))),
+                        .setTopics(fetched.stream()
+                                .map(name -> new FetchRequestData.FetchTopic()
+                                        .setTopic(name)
+                                        .setTopicId(broker.topicId(name))
+                                        .setPartitions(List.of(new FetchRequestData.FetchPartition()
+                                                .setPartition(1)
+                                                .setPartitionMaxBytes(1_000))))
+                                .toList()),
                 4,
-                NEWEST,
-                response -> ""));
+                NEWEST));
         add(
                 new ListOffsetsRequestData()
                         .setReplicaId(-1)
-                        .setTopics(List.of(new ListOffsetsRequestData.ListOffsetsTopic()
-                                .setName(any())
+                        .setTopics(several(name -> new ListOffsetsRequestData.ListOffsetsTopic()
+                                .setName(name)
                                 .setPartitions(
                                         List.of(new ListOffsetsRequestData.ListOffsetsPartition().setTimestamp(-1))))),
                 1);
         add(
                 new DeleteRecordsRequestData()
                         .setTimeoutMs(30_000)
-                        .setTopics(List.of(new DeleteRecordsRequestData.DeleteRecordsTopic()
-                                .setName(any())
+                        .setTopics(several(name -> new DeleteRecordsRequestData.DeleteRecordsTopic()
+                                .setName(name)
                                 .setPartitions(List.of(
                                         new DeleteRecordsRequestData.DeleteRecordsPartition().setPartitionIndex(1))))),
                 0);
@@ -186,7 +210,11 @@ final class AclCalls {
     }
 
     private void addMetadataCalls() {
-        add(metadata(newName(), true), 4);
+        addComparingDenials(metadata(newName(), true), 4);
+        add(
+                new MetadataRequestData()
+                        .setTopics(several(name -> new MetadataRequestData.MetadataRequestTopic().setName(name))),
+                0);
         add(metadata(newName(), false), 4);
         add(
                 metadata(any(), false).setIncludeTopicAuthorizedOperations(true),
@@ -207,8 +235,7 @@ final class AclCalls {
                                 .setName(null)
                                 .setTopicId(broker.topicId(byId)))),
                 12,
-                NEWEST,
-                response -> ""));
+                NEWEST));
         add(
                 new DescribeClusterRequestData().setIncludeClusterAuthorizedOperations(true),
                 0,
@@ -243,20 +270,15 @@ final class AclCalls {
                 NEWEST,
                 CreateTopicsResponseData.class,
                 response -> response.topics().iterator().next().topicConfigErrorCode());
-        var grow = new CreatePartitionsRequestData().setValidateOnly(true);
+        var grow = new CreatePartitionsRequestData().setValidateOnly(true).setTimeoutMs(30_000);
         grow.topics()
-                .add(new CreatePartitionsRequestData.CreatePartitionsTopic()
-                        .setName(any())
+                .addAll(several(name -> new CreatePartitionsRequestData.CreatePartitionsTopic()
+                        .setName(name)
                         .setCount(3)
-                        .setAssignments(null));
+                        .setAssignments(null)));
         add(grow, 0);
-        add(
-                new DeleteTopicsRequestData().setTopicNames(List.of(doomed)).setTimeoutMs(30_000),
-                1,
-                5,
-                DeleteTopicsResponseData.class,
-                response -> "");
-        add(
+        addDeletion(doomed);
+        addComparingDenials(
                 new AlterPartitionReassignmentsRequestData()
                         .setTopics(List.of(new AlterPartitionReassignmentsRequestData.ReassignableTopic()
                                 .setName(any())
@@ -267,14 +289,33 @@ final class AclCalls {
         add(new ListPartitionReassignmentsRequestData(), 0);
     }
 
+    private void addDeletion(String topic) {
+        if (draws.oneIn(3)) {
+            add(new DeleteTopicsRequestData().setTopicNames(List.of(topic)).setTimeoutMs(30_000), 1, 5);
+            return;
+        }
+        boolean byId = draws.oneIn(2);
+        calls.add(new Call(
+                broker -> new DeleteTopicsRequestData()
+                        .setTimeoutMs(30_000)
+                        .setTopics(List.of(new DeleteTopicsRequestData.DeleteTopicState()
+                                .setName(byId ? null : topic)
+                                .setTopicId(byId ? broker.topicId(topic) : Uuid.ZERO_UUID))),
+                6,
+                NEWEST));
+    }
+
     private void addConfigCalls() {
         for (byte type : new byte[] {TOPIC, BROKER}) {
             String name = type == TOPIC ? any() : "";
             add(
                     new DescribeConfigsRequestData()
-                            .setResources(List.of(new DescribeConfigsRequestData.DescribeConfigsResource()
-                                    .setResourceType(type)
-                                    .setResourceName(name))),
+                            .setResources((type == TOPIC ? several() : List.of(name))
+                                    .stream()
+                                            .map(each -> new DescribeConfigsRequestData.DescribeConfigsResource()
+                                                    .setResourceType(type)
+                                                    .setResourceName(each))
+                                            .toList()),
                     1);
             var resource = new IncrementalAlterConfigsRequestData.AlterConfigsResource()
                     .setResourceType(type)
@@ -286,21 +327,26 @@ final class AclCalls {
                             .setValue(type == TOPIC ? "3600000" : null));
             var incremental = new IncrementalAlterConfigsRequestData().setValidateOnly(true);
             incremental.resources().add(resource);
-            add(incremental, 0);
             var replacing = new AlterConfigsRequestData().setValidateOnly(true);
             replacing
                     .resources()
                     .add(new AlterConfigsRequestData.AlterConfigsResource()
                             .setResourceType(type)
                             .setResourceName(name));
-            add(replacing, 0);
+            for (ApiMessage change : List.of(incremental, replacing)) {
+                if (type == TOPIC) {
+                    add(change, 0);
+                } else {
+                    addComparingDenials(change, 0);
+                }
+            }
         }
     }
 
     /** The member is unknown, or its timeout is invalid, which a coordinator reports only to a permitted caller. */
     private void addMemberCalls() {
-        add(new FindCoordinatorRequestData().setKey(any()), 0, 3, FindCoordinatorResponseData.class, response -> "");
-        add(new FindCoordinatorRequestData().setCoordinatorKeys(List.of(any())), 4);
+        add(new FindCoordinatorRequestData().setKey(any()), 0, 3);
+        add(new FindCoordinatorRequestData().setCoordinatorKeys(several()), 4);
         add(new JoinGroupRequestData().setGroupId(any()).setSessionTimeoutMs(1).setProtocolType("consumer"), 0);
         add(
                 new SyncGroupRequestData()
@@ -310,6 +356,7 @@ final class AclCalls {
                         .setProtocolName("range"),
                 0);
         add(new HeartbeatRequestData().setGroupId(any()).setMemberId("unknown"), 0);
+        add(new LeaveGroupRequestData().setGroupId(any()).setMemberId("unknown"), 0, 2);
         add(
                 new LeaveGroupRequestData()
                         .setGroupId(any())
@@ -320,7 +367,7 @@ final class AclCalls {
                         .setGroupId(any())
                         .setMemberId("unknown")
                         .setMemberEpoch(5)
-                        .setSubscribedTopicNames(List.of(any())),
+                        .setSubscribedTopicNames(several()),
                 0);
     }
 
@@ -341,39 +388,48 @@ final class AclCalls {
                         AclOperation.READ,
                         AclOperation.DESCRIBE,
                         AclOperation.DELETE));
-        add(new ConsumerGroupDescribeRequestData().setGroupIds(List.of(any())), 0);
+        add(new DescribeGroupsRequestData().setGroups(several()), 0);
+        add(new ConsumerGroupDescribeRequestData().setGroupIds(several()), 0);
         add(
                 new OffsetCommitRequestData()
                         .setGroupId(any())
-                        .setTopics(List.of(new OffsetCommitRequestData.OffsetCommitRequestTopic()
-                                .setName(any())
+                        .setTopics(several(name -> new OffsetCommitRequestData.OffsetCommitRequestTopic()
+                                .setName(name)
                                 .setPartitions(List.of(new OffsetCommitRequestData.OffsetCommitRequestPartition())))),
                 2);
-        var named = List.of(new OffsetFetchRequestData.OffsetFetchRequestTopics()
-                .setName(any())
+        add(
+                new OffsetFetchRequestData()
+                        .setGroupId(any())
+                        .setTopics(several(name -> new OffsetFetchRequestData.OffsetFetchRequestTopic()
+                                .setName(name)
+                                .setPartitionIndexes(List.of(0)))),
+                1,
+                7);
+        var named = several(name -> new OffsetFetchRequestData.OffsetFetchRequestTopics()
+                .setName(name)
                 .setPartitionIndexes(List.of(0)));
         for (boolean all : new boolean[] {false, true}) {
             add(
                     new OffsetFetchRequestData()
-                            .setGroups(List.of(new OffsetFetchRequestData.OffsetFetchRequestGroup()
-                                    .setGroupId(any())
+                            .setGroups(several(name -> new OffsetFetchRequestData.OffsetFetchRequestGroup()
+                                    .setGroupId(name)
                                     .setTopics(all ? null : named))),
                     8,
                     NEWEST,
                     OffsetFetchResponseData.class,
-                    response -> response.groups().getFirst().topics().stream()
-                            .map(topic -> topic.name() + " "
-                                    + topic.partitions().getFirst().errorCode())
+                    response -> response.groups().stream()
+                            .flatMap(
+                                    group -> group.topics().stream().map(topic -> group.groupId() + " " + topic.name()))
                             .sorted()
                             .toList());
         }
         var delete = new OffsetDeleteRequestData().setGroupId(any());
         delete.topics()
-                .add(new OffsetDeleteRequestData.OffsetDeleteRequestTopic()
-                        .setName(any())
-                        .setPartitions(List.of(new OffsetDeleteRequestData.OffsetDeleteRequestPartition())));
+                .addAll(several(name -> new OffsetDeleteRequestData.OffsetDeleteRequestTopic()
+                        .setName(name)
+                        .setPartitions(List.of(new OffsetDeleteRequestData.OffsetDeleteRequestPartition()))));
         add(delete, 0);
-        add(new DeleteGroupsRequestData().setGroupsNames(List.of(any())), 0);
+        add(new DeleteGroupsRequestData().setGroupsNames(several()), 0);
     }
 
     private void addClusterCalls() {
@@ -383,7 +439,10 @@ final class AclCalls {
         add(new CreateAclsRequestData().setCreations(List.of(CreateAclsRequest.aclCreation(unrelated))), 1);
         add(
                 new DeleteAclsRequestData()
-                        .setFilters(List.of(DeleteAclsRequest.deleteAclsFilter(unrelated.toFilter()))),
+                        .setFilters(List.of(
+                                DeleteAclsRequest.deleteAclsFilter(unrelated.toFilter()),
+                                DeleteAclsRequest.deleteAclsFilter(unrelated.toFilter())
+                                        .setOperation(UNKNOWN_CODE))),
                 1);
         add(
                 new DescribeAclsRequestData()
@@ -392,21 +451,13 @@ final class AclCalls {
                         .setOperation(ANY)
                         .setPermissionType(ANY),
                 1);
-        add(
-                new DescribeUserScramCredentialsRequestData(),
-                0,
-                0,
-                DescribeUserScramCredentialsResponseData.class,
-                response -> response.errorCode());
+        add(new DescribeUserScramCredentialsRequestData(), 0);
         add(
                 new AlterUserScramCredentialsRequestData()
                         .setDeletions(List.of(new AlterUserScramCredentialsRequestData.ScramCredentialDeletion()
                                 .setName("unrelated")
                                 .setMechanism((byte) 1))),
-                0,
-                0,
-                AlterUserScramCredentialsResponseData.class,
-                response -> response.results().getFirst().errorCode());
+                0);
         add(new DescribeClientQuotasRequestData(), 0);
     }
 }

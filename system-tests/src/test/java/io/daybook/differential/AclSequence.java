@@ -12,7 +12,6 @@ import java.util.TreeSet;
 import java.util.concurrent.ExecutionException;
 import java.util.stream.Stream;
 import org.apache.kafka.clients.admin.Admin;
-import org.apache.kafka.clients.admin.CreateTopicsResult;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.admin.ScramCredentialInfo;
 import org.apache.kafka.clients.admin.ScramMechanism;
@@ -27,10 +26,10 @@ import org.apache.kafka.common.acl.AclBinding;
 import org.apache.kafka.common.acl.AclBindingFilter;
 import org.apache.kafka.common.acl.AclOperation;
 import org.apache.kafka.common.acl.AclPermissionType;
+import org.apache.kafka.common.errors.UnknownTopicOrPartitionException;
 import org.apache.kafka.common.message.ApiVersionsRequestData;
 import org.apache.kafka.common.message.ApiVersionsResponseData;
 import org.apache.kafka.common.protocol.ApiKeys;
-import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.AbstractResponse;
 import org.apache.kafka.common.resource.PatternType;
 import org.apache.kafka.common.resource.ResourcePattern;
@@ -95,28 +94,38 @@ public final class AclSequence {
     /** Runs the sequence of one seed, and fails with its differences. */
     public static void compare(long seed, Side kafka, Side daybook) throws Exception {
         AclSequence sequence = new AclSequence(seed, kafka, daybook);
-        sequence.prepare();
-        for (int round = 0; round < ROUNDS && sequence.differences.isEmpty(); round++) {
-            sequence.changeAcls();
-            for (User user : sequence.users) {
-                sequence.compareCalls(user);
+        try (AutoCloseable _ = sequence::cleanUp) {
+            sequence.run(seed);
+        }
+    }
+
+    private void run(long seed) throws Exception {
+        prepare();
+        for (int round = 0; round < ROUNDS; round++) {
+            changeAcls();
+            for (User user : users) {
+                compareCalls(user);
+                checkNoDifferences(seed);
             }
         }
-        sequence.compareLogins();
-        String acls = String.join(
-                "\n",
-                sorted(kafka.admin().describeAcls(AclBindingFilter.ANY).values().get()));
-        sequence.cleanUp();
-        if (!sequence.differences.isEmpty()) {
+        compareLogins();
+        checkNoDifferences(seed);
+    }
+
+    private void checkNoDifferences(long seed) throws ExecutionException, InterruptedException {
+        if (!differences.isEmpty()) {
+            Collection<AclBinding> acls = sides.getFirst()
+                    .admin()
+                    .describeAcls(AclBindingFilter.ANY)
+                    .values()
+                    .get();
             throw new AssertionError("seed %d:%n%s%nwith the ACLs:%n%s"
                     .formatted(
                             seed,
                             String.join(
                                     "\n",
-                                    sequence.differences.stream()
-                                            .limit(REPORTED_MAX)
-                                            .toList()),
-                            acls));
+                                    differences.stream().limit(REPORTED_MAX).toList()),
+                            String.join("\n", sorted(acls))));
         }
     }
 
@@ -152,7 +161,7 @@ public final class AclSequence {
         for (Side side : sides) {
             Map<String, Uuid> ids = new HashMap<>();
             for (String topic : topics) {
-                ids.put(topic, create(side, topic).topicId(topic).get());
+                ids.put(topic, create(side, topic));
             }
             topicIds.put(side, ids);
         }
@@ -171,10 +180,18 @@ public final class AclSequence {
         return Stream.concat(users.stream(), Stream.of(observer)).toList();
     }
 
-    private static CreateTopicsResult create(Side side, String topic) throws ExecutionException, InterruptedException {
-        CreateTopicsResult result = side.admin().createTopics(List.of(new NewTopic(topic, 2, (short) 1)));
-        result.all().get();
-        return result;
+    /** Returns the topic's id. The client takes it from a creation only if no ACL denies DescribeConfigs. */
+    private static Uuid create(Side side, String topic) throws ExecutionException, InterruptedException {
+        side.admin()
+                .createTopics(List.of(new NewTopic(topic, 2, (short) 1)))
+                .all()
+                .get();
+        return Awaiting.value(
+                        "the topic is listed",
+                        () -> side.admin().listTopics().namesToListings().get(),
+                        listed -> listed.containsKey(topic))
+                .get(topic)
+                .topicId();
     }
 
     private void changeAcls() throws Exception {
@@ -311,7 +328,7 @@ public final class AclSequence {
     private void compareCalls(User user) throws Exception {
         String doomed = calls.newName();
         for (Side side : sides) {
-            create(side, doomed);
+            topicIds.get(side).put(doomed, create(side, doomed));
             // The calls of the previous user may have deleted the groups, which have the names of the topics.
             for (String group : topics) {
                 side.admin()
@@ -353,17 +370,16 @@ public final class AclSequence {
         return broker;
     }
 
-    /** Returns the denials in a response, and the details that depend on permissions. */
+    /** Returns the errors in a response, and the details that depend on permissions. */
     private static String outcome(ComparedBroker broker, AclCalls.Call call, int version) {
         AbstractResponse response = Awaiting.value(
                 "a final response from " + broker.address(),
                 () -> broker.callOnce(call.request().apply(broker), version),
                 attempt -> !broker.needsRetry(attempt));
-        List<Errors> denials = response.errorCounts().keySet().stream()
-                .filter(error -> error.name().endsWith("_AUTHORIZATION_FAILED"))
-                .sorted()
-                .toList();
-        return denials + " " + (denials.isEmpty() ? call.details().apply(response.data()) : "");
+        return ResponseErrors.of(broker, response.data()).stream()
+                        .filter(error -> call.sameErrors() || error.contains("_AUTHORIZATION_FAILED"))
+                        .toList()
+                + " " + call.details().apply(response.data());
     }
 
     private void cleanUp() throws Exception {
@@ -373,14 +389,17 @@ public final class AclSequence {
             for (User user : allUsers()) {
                 delete(side, user);
             }
-            // Kafka may still list a topic that a call has deleted, so failures are of no interest.
             for (var deletion : admin.deleteTopics(admin.listTopics().names().get())
                     .topicNameValues()
                     .values()) {
-                deletion.toCompletionStage()
-                        .handle((deleted, missing) -> true)
-                        .toCompletableFuture()
-                        .get();
+                try {
+                    deletion.get();
+                } catch (ExecutionException failure) {
+                    // Kafka may still list a topic that a call has deleted.
+                    if (!(failure.getCause() instanceof UnknownTopicOrPartitionException)) {
+                        throw failure;
+                    }
+                }
             }
         }
     }

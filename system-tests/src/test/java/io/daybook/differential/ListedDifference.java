@@ -11,7 +11,7 @@ public enum ListedDifference {
     ACL_HOSTS("ACLs for one host", ""),
     /** {@link AclSequence} denies nothing to all principals that its administrator needs. */
     SUPER_USERS("has no super users", ""),
-    /** {@link AclCalls} compares only the operations that Daybook has. */
+    /** {@link AclCalls} compares only the operations that Daybook has, without IdempotentWrite. */
     AUTHORIZED_OPERATIONS("authorized operations of groups and the cluster", ""),
     ADMIN_CALLS(
             "calls for quota changes, producer state, config resources and paged topic descriptions",

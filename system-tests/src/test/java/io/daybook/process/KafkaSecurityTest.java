@@ -114,7 +114,7 @@ final class KafkaSecurityTest {
 
     @Test
     void managesAUserAndItsAclsWithKafkasTools() throws Exception {
-        users("--entity-name shop --alter --add-config SCRAM-SHA-512=[iterations=8192,password=%s]"
+        users("--entity-name shop --alter --add-config SCRAM-SHA-512=[iterations=5000,password=%s]"
                 .formatted(PASSWORD));
         String selection = "--allow-principal User:shop --producer --topic shop- --resource-pattern-type prefixed";
         acls("--add " + selection);
@@ -122,7 +122,7 @@ final class KafkaSecurityTest {
 
         produce("shop", "shop-orders", "one");
         assertThatThrownBy(() -> produce("shop", "shops", "two")).hasCauseInstanceOf(TopicAuthorizationException.class);
-        assertThat(users("--describe")).contains("'shop'", "SCRAM-SHA-512=iterations=8192");
+        assertThat(users("--describe")).contains("'shop'", "SCRAM-SHA-512=iterations=5000");
         assertThat(acls("--list --principal User:shop"))
                 .contains("name=shop-, patternType=PREFIXED", "operation=WRITE");
         assertThat(cluster.access("list")).containsPattern("User:shop +topic prefix shop- +allow Write");

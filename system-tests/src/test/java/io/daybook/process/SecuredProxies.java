@@ -27,7 +27,7 @@ import org.apache.kafka.common.resource.PatternType;
 import org.apache.kafka.common.resource.ResourcePattern;
 import org.apache.kafka.common.resource.ResourceType;
 
-/** Three proxy processes with TLS, tokens and passwords, and the user {@code admin}, who may do everything. */
+/** Proxy processes with TLS, tokens and passwords, and the user {@code admin}, who may do everything. */
 final class SecuredProxies implements AutoCloseable {
     static final String PASSWORD = "correct-horse";
 
@@ -41,11 +41,20 @@ final class SecuredProxies implements AutoCloseable {
     }
 
     void start() throws IOException {
+        start(3);
+    }
+
+    void start(int count) throws IOException {
         daybook("access", "key", path("tokens.key"));
         access("allow", "admin");
         access("allow", "admin", "--to", "security");
         addUser("admin");
-        for (String name : List.of("p1", "p2", "p3")) {
+        addProxies(count);
+    }
+
+    void addProxies(int count) throws IOException {
+        for (int added = 0; added < count; added++) {
+            String name = "p" + (proxies.size() + 1);
             daybook("tls", "init", path("tls"), "proxy/" + name + "@127.0.0.1");
             proxies.add(new KafkaProxyProcess(
                     directory.resolve(name + ".log"),
@@ -183,9 +192,12 @@ final class SecuredProxies implements AutoCloseable {
 
     @Override
     public void close() throws InterruptedException {
-        for (KafkaProxyProcess proxy : proxies) {
-            proxy.close();
+        // Waiting fails at once after a test's timeout, so all are killed first.
+        proxies.forEach(proxy -> proxy.process().process().destroyForcibly());
+        try (bookies) {
+            for (KafkaProxyProcess proxy : proxies) {
+                proxy.close();
+            }
         }
-        bookies.close();
     }
 }

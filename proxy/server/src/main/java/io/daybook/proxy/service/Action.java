@@ -61,6 +61,8 @@ public enum Action {
     DESCRIBE_TOPIC_CONFIGS,
     ADD_PARTITIONS,
     DELETE_TOPIC,
+    /** Unlike {@link #DELETE_TOPIC}, this does not reveal whether a name exists, so it needs no permission to describe. */
+    DELETE_TOPIC_BY_ID,
     /** Sets the replication factor of a topic. Also requires {@link #ALTER_CLUSTER}. */
     REASSIGN,
     /** Reports the sizes of a topic's partitions. Also requires {@link #DESCRIBE_CLUSTER}. */
@@ -127,6 +129,7 @@ public enum Action {
                 List.of(
                         new OrCluster(RequiredPermission.of(Permission.DELETE, name), Operation.DELETE),
                         new OrCluster(RequiredPermission.of(Permission.DESCRIBE, name), Operation.DELETE));
+            case DELETE_TOPIC_BY_ID -> orCluster(DELETE, name, Operation.DELETE);
             case REASSIGN -> orCluster(CONFIGURE, name, Operation.ALTER);
             case MEASURE_TOPIC -> orCluster(DESCRIBE, name, Operation.DESCRIBE);
 

@@ -200,7 +200,7 @@ public final class TopicOperations {
 
     /** Deletes a topic that the caller has looked up, and never a later topic of the same name. */
     public CompletableFuture<Void> delete(Caller caller, String name, StreamId id) {
-        return dispatcher.run(caller, Action.DELETE_TOPIC, name, cleanup -> topics().delete(name, id));
+        return dispatcher.run(caller, Action.DELETE_TOPIC_BY_ID, name, cleanup -> topics().delete(name, id));
     }
 
     private <T> CompletableFuture<T> withTopic(

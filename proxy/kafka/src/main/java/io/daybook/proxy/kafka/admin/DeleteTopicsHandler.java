@@ -18,6 +18,7 @@ import org.apache.kafka.common.protocol.Errors;
 import org.apache.kafka.common.requests.ApiError;
 import org.apache.kafka.common.requests.DeleteTopicsRequest;
 import org.apache.kafka.common.requests.DeleteTopicsResponse;
+import org.jspecify.annotations.Nullable;
 
 /** Serves DeleteTopics, which addresses each topic by name or by id. */
 final class DeleteTopicsHandler implements ApiHandler {
@@ -65,8 +66,15 @@ final class DeleteTopicsHandler implements ApiHandler {
                                 topic.name(),
                                 topic.partitions().get(0).stream().id().orElseThrow())
                         .whenComplete((deleted, failure) -> catalog.invalidate(topic.name()))
-                        .thenApply(deleted ->
-                                new DeletableTopicResult().setName(topic.name()).setTopicId(id)));
+                        .handle((deleted, failure) -> resultById(caller, topic.name(), id, failure)));
+    }
+
+    /** A failure names the topic only to a caller who may describe it. */
+    private static DeletableTopicResult resultById(Caller caller, String name, Uuid id, @Nullable Throwable failure) {
+        DeletableTopicResult result = failure == null
+                ? new DeletableTopicResult().setTopicId(id)
+                : failed(new DeleteTopicState().setTopicId(id), failure);
+        return result.setName(failure == null || caller.permits(Action.DESCRIBE, name) ? name : null);
     }
 
     private static DeletableTopicResult failed(DeleteTopicState topic, Throwable failure) {

@@ -22,7 +22,9 @@ final class AclFilters {
         this.filters = filters;
         for (int index = 0; index < filters.size(); index++) {
             AclBindingFilter filter = filters.get(index);
-            (isExact(filter) ? exact.computeIfAbsent(filter, absent -> new ArrayList<>()) : others).add(index);
+            if (!filter.isUnknown()) {
+                (isExact(filter) ? exact.computeIfAbsent(filter, absent -> new ArrayList<>()) : others).add(index);
+            }
         }
     }
 

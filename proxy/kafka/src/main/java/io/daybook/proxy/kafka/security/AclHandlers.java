@@ -88,6 +88,15 @@ final class AclHandlers {
         result.setErrorCode(Errors.INVALID_REQUEST.code()).setErrorMessage(reason);
     }
 
+    private static DeleteAclsFilterResult emptyResult(AclBindingFilter filter) {
+        return filter.isUnknown()
+                ? new DeleteAclsFilterResult()
+                        .setErrorCode(Errors.INVALID_REQUEST.code())
+                        .setErrorMessage(
+                                "the filter has an unknown resource type, pattern type, operation or permission")
+                : new DeleteAclsFilterResult().setErrorMessage(null);
+    }
+
     static CompletableFuture<AbstractResponse> delete(SecurityOperations operations, KafkaRequest request) {
         List<AclBindingFilter> filters =
                 request.message(DeleteAclsRequest.class).filters();
@@ -104,9 +113,8 @@ final class AclHandlers {
         return operations
                 .removeAcls(request.caller(), acl -> !index.matching(acl).isEmpty())
                 .thenApply(removed -> {
-                    List<DeleteAclsFilterResult> results = filters.stream()
-                            .map(filter -> new DeleteAclsFilterResult().setErrorMessage(null))
-                            .toList();
+                    List<DeleteAclsFilterResult> results =
+                            filters.stream().map(AclHandlers::emptyResult).toList();
                     int reported = 0;
                     for (Acl acl : removed) {
                         // Kafka reports an entry for each of its filters. That is bounded here, because many broad

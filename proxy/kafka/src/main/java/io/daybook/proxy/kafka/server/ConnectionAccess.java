@@ -191,7 +191,7 @@ final class ConnectionAccess implements AutoCloseable {
         if (login == null) {
             return CompletableFuture.completedFuture(malformed(current));
         }
-        // Without users, a password can only be a damaged token, and the client is told what is wrong with that.
+        // Without users, a password can only be a damaged token, so the error describes the token.
         if (current.mechanism() == SaslMechanism.PLAIN && passwords.hasUsers() && !isToken(login.secret())) {
             return verifyPassword(login);
         }

@@ -24,6 +24,8 @@ import javax.security.auth.x500.X500Principal;
 import org.apache.kafka.clients.admin.Admin;
 import org.apache.kafka.clients.admin.NewTopic;
 import org.apache.kafka.clients.producer.ProducerRecord;
+import org.apache.kafka.common.TopicCollection;
+import org.apache.kafka.common.Uuid;
 import org.apache.kafka.common.acl.AccessControlEntry;
 import org.apache.kafka.common.acl.AccessControlEntryFilter;
 import org.apache.kafka.common.acl.AclBinding;
@@ -190,6 +192,20 @@ final class KafkaAclsTest {
     }
 
     @Test
+    void deletesATopicByIdWithoutThePermissionToDescribeIt() throws Exception {
+        Uuid id = root.createTopics(List.of(new NewTopic("unseen", 1, (short) 1)))
+                .topicId("unseen")
+                .get();
+        apply(acl(ALLOW, "blind", ALL, topic("unseen")), acl(DENY, "blind", DESCRIBE, topic("unseen")));
+
+        try (Admin blind = client("blind")) {
+            assertThatThrownBy(blind.deleteTopics(List.of("unseen")).all()::get)
+                    .hasCauseInstanceOf(TopicAuthorizationException.class);
+            blind.deleteTopics(TopicCollection.ofTopicIds(List.of(id))).all().get();
+        }
+    }
+
+    @Test
     void refusesAclsWhileAuthenticationIsOff() {
         try (Admin admin = KafkaProxies.shared().admin()) {
             assertThatThrownBy(admin.createAcls(List.of(acl(ALLOW, "a", READ, topic("a"))))
@@ -210,7 +226,12 @@ final class KafkaAclsTest {
         for (String path : List.of("/orders%2Fprivate/records", "/orders%2F7/records", "/orders/cursors", "")) {
             assertThat(http("app", "GET", path)).as(path).isEqualTo(403);
         }
-        for (String path : List.of("/orders:seal", "/orders:rename", "/orders:compact", "/orders/records?fence=9")) {
+        for (String path : List.of(
+                "/orders:seal",
+                "/orders:rename",
+                "/orders:compact",
+                "/orders/records?fence=9",
+                "/orders/records?txid=9")) {
             assertThat(http("app", "POST", path)).as(path).isEqualTo(403);
         }
         assertThat(http("app", "DELETE", "/orders")).isEqualTo(403);
