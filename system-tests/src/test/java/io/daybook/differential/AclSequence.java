@@ -182,8 +182,9 @@ public final class AclSequence {
 
     /** Returns the topic's id. The client takes it from a creation only if no ACL denies DescribeConfigs. */
     private static Uuid create(Side side, String topic) throws ExecutionException, InterruptedException {
+        // Kafka's default retention would delete the records, whose timestamps are old.
         side.admin()
-                .createTopics(List.of(new NewTopic(topic, 2, (short) 1)))
+                .createTopics(List.of(new NewTopic(topic, 2, (short) 1).configs(Map.of("retention.ms", "-1"))))
                 .all()
                 .get();
         return Awaiting.value(
